@@ -1,7 +1,7 @@
 // Which commands a moving socket has missed, in virtual time.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { CommandLog } from '../lib/affinity/command_log.cjs';
+import { CommandLog } from '../lib/affinity/sockets/command_log.cjs';
 import { commandKinds } from '../lib/child/messages.cjs';
 import { property, some } from './property.mjs';
 

@@ -1,7 +1,7 @@
 // The cookies of a repeated handshake.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { withCookies } from '../lib/affinity/cookies.cjs';
+import { withCookies } from '../lib/affinity/sockets/cookies.cjs';
 
 const past = `Expires=${new Date(0).toUTCString()}`;
 

@@ -13,7 +13,7 @@ import { advance, load } from './virtual_time.mjs';
 
 const { emitWarningsOn, flushWarnings } = load('base/warnings.cjs');
 const { commandKinds, lookupResults } = load('child/messages.cjs');
-const { inputOf, packetTypes } = load('affinity/packets.cjs');
+const { inputOf, packetTypes } = load('affinity/sockets/packets.cjs');
 
 const nothing = () => {};
 const never = () => new Promise(nothing);
@@ -43,7 +43,7 @@ async function assertCrossedAfter(spanMs, isCrossed) {
 
 describe('a move', () => {
   it('leaves the open acks of 10,000 sockets at a worker, and takes those of 64 along', () => {
-    const { Questions } = load('affinity/questions.cjs');
+    const { Questions } = load('affinity/sockets/questions.cjs');
     const [notes, answeredNumbers] = [[], []];
     const workers = { handlers: new Map(), ownId: 'own', tell: (worker, note) => notes.push(note) };
     const questions = new Questions(workers);
@@ -65,7 +65,7 @@ describe('a move', () => {
   });
 
   it('shows the rule sent the late acks of 1,024 events', () => {
-    const { SessionRouter } = load('affinity/session_router.cjs');
+    const { SessionRouter } = load('affinity/sockets/session_router.cjs');
     const names = [];
     const router = new SessionRouter({ onSent: ([name]) => names.push(name) }, undefined, new EventEmitter());
     router.noteOwedAcks('/', new Map(range(1024).map((id) => [id, `event ${id}`])));
@@ -77,8 +77,8 @@ describe('a move', () => {
   });
 
   it('closes the client if it outlasts 16 MiB or 120 s of commands', async () => {
-    const { Arrival } = load('affinity/arrival.cjs');
-    const { CommandLog } = load('affinity/command_log.cjs');
+    const { Arrival } = load('affinity/sockets/arrival.cjs');
+    const { CommandLog } = load('affinity/sockets/command_log.cjs');
     async function isClosedAfter(sizesBytes, spanMs) {
       const endedAt = performance.now();
       const commandLog = new CommandLog(endedAt - 1);
@@ -105,7 +105,7 @@ describe('a move', () => {
 });
 
 it('a queued event waits 45 s for the middleware of its connect', async () => {
-  const { SocketRoute } = load('affinity/socket_route.cjs');
+  const { SocketRoute } = load('affinity/sockets/socket_route.cjs');
   const router = {
     affinity: { keys: {}, rules: {}, keyOfSession: () => '' },
     entrance: { keyOfHandshake: async () => '' },
@@ -141,7 +141,7 @@ it('the search for a key ends after 20 s if its holder always declines', async (
 });
 
 it('the room of a lost key stays local for 10 s if a disconnect handler hangs', async () => {
-  const { Collisions } = load('affinity/collisions.cjs');
+  const { Collisions } = load('affinity/sockets/collisions.cjs');
   const collisions = new Collisions({ io: { _nsps: new Map() }, keys: { held: new Map() }, emitLoss: nothing });
   function evict(handler) {
     const socket = new EventEmitter().on('disconnect', handler);

@@ -1,7 +1,7 @@
 // The state machine of a socket's route, in virtual time.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { RouteState } from '../lib/affinity/route_state.cjs';
+import { RouteState } from '../lib/affinity/sockets/route_state.cjs';
 import { flag, property } from './property.mjs';
 
 /** Drives a route. The key `near` is served here. Waits for the application last until a step ends them. */

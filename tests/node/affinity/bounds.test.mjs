@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
-import { closeGuestLater } from '../../../gateway/npm_package/lib/affinity/guests.cjs';
+import { closeGuestLater } from '../../../gateway/npm_package/lib/affinity/sockets/guests.cjs';
 import { flushWarnings } from '../../../gateway/npm_package/lib/base/warnings.cjs';
 import { poll } from '../../clients/lib/poll.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';

@@ -26,7 +26,7 @@ const { withCode } = require('../base/warnings.cjs');
  * @typedef {{ rooms: Set<unknown>, except?: Set<unknown>, flags?: Flags }} Selection
  * @typedef {{ type: number, data: unknown[], id?: number, nsp?: string }} Packet
  * @typedef {import('./wrapped_adapter.cjs').Broadcast} Broadcast
- * @typedef {import('../affinity/command_log.cjs').Command} Command
+ * @typedef {import('../affinity/sockets/command_log.cjs').Command} Command
  * @typedef {{ fetch?: Selection, event?: unknown[], broadcast?: Broadcast, join?: Command, onlyRooms?: true,
  *   probe?: true }} PeerMessage
  * @typedef {InstanceType<ReturnType<typeof adapterClass>>} OwnAdapter
@@ -94,7 +94,7 @@ function adapterClass(InMemoryAdapter, integration) {
   const payloadOf = (nsp, message) => pack({ server: lifetime.name.text, nsp: nsp.name, ...message });
 
   /**
-   * Calls `send` unless the rooms must stay local, and perhaps only after a vote; see affinity/collisions.cjs.
+   * Calls `send` unless the rooms must stay local, and perhaps only after a vote; see affinity/sockets/collisions.cjs.
    * @type {<Result>(selection: Selection, send: () => Result, fallback: Result) => Result | Promise<Awaited<Result>>}
    */
   const unlessConfined = ({ rooms }, send, fallback) => {

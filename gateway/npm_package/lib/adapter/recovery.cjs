@@ -14,7 +14,7 @@ const { warn, warnOnce } = require('../base/warnings.cjs');
 
 /**
  * @typedef {import('../engine/connection.cjs').Connection} Connection
- * @typedef {import('../affinity/socket_route.cjs').SocketRoute['repeats']} Repeats
+ * @typedef {import('../affinity/sockets/socket_route.cjs').SocketRoute['repeats']} Repeats
  * @typedef {{ number: number, user: string, session: object, repeats?: Repeats }} ClaimedSession
  */
 

@@ -9,21 +9,21 @@ const { read } = require('../child/from_child.cjs');
 const { fromChild } = require('../child/messages.cjs');
 const { delayStops } = require('../process/shutdown.cjs');
 const { nameOfNamespace } = require('../base/values.cjs');
-const { assumeIdentity, receiveMove } = require('./arrival.cjs');
-const { currentCause } = require('./causes.cjs');
-const { CommandLog } = require('./command_log.cjs');
+const { assumeIdentity, receiveMove } = require('./sockets/arrival.cjs');
+const { currentCause } = require('./sockets/causes.cjs');
+const { CommandLog } = require('./sockets/command_log.cjs');
 const { Closing } = require('./stop/closing.cjs');
-const { Collisions } = require('./collisions.cjs');
+const { Collisions } = require('./sockets/collisions.cjs');
 const { DelayedClose } = require('./stop/delayed_close.cjs');
 const { Dependents } = require('./stop/dependents.cjs');
 const { Entrance, hasRules } = require('./requests/entrance.cjs');
 const { Handover } = require('./stop/handover.cjs');
 const { Keys, callApplication, claimantOf } = require('./keys/keys.cjs');
 const { watchOtherPorts } = require('./requests/other_ports.cjs');
-const { onKick, onKicked } = require('./kicks.cjs');
-const { Questions } = require('./questions.cjs');
+const { onKick, onKicked } = require('./sockets/kicks.cjs');
+const { Questions } = require('./sockets/questions.cjs');
 const { keyOf, readsSocket } = require('./keys/rules.cjs');
-const { SessionRouter } = require('./session_router.cjs');
+const { SessionRouter } = require('./sockets/session_router.cjs');
 const { Tunnels } = require('./requests/tunnels.cjs');
 const { Workers } = require('./keys/workers.cjs');
 const { withCode } = require('../base/warnings.cjs');
@@ -31,7 +31,7 @@ const { withCode } = require('../base/warnings.cjs');
 /**
  * @typedef {import('../engine/connection.cjs').Connection} Connection
  * @typedef {import('../base/internals.cjs').Socket} Socket
- * @typedef {import('./socket_route.cjs').SocketRoute} SocketRoute
+ * @typedef {import('./sockets/socket_route.cjs').SocketRoute} SocketRoute
  */
 
 /** @type {WeakMap<object, Affinity>} by Socket.IO server */
@@ -171,7 +171,7 @@ class Affinity {
     return this.#entrances[index] ?? this.#entrances[0];
   }
 
-  /** @type {(entrance: Entrance, conn: Connection, front?: import('./guests.cjs').Front) => SessionRouter} */
+  /** @type {(entrance: Entrance, conn: Connection, front?: import('./sockets/guests.cjs').Front) => SessionRouter} */
   addRouter(entrance, conn, front) {
     conn.router = new SessionRouter(this, entrance, conn, front);
     return conn.router;
@@ -184,7 +184,7 @@ class Affinity {
     return nameOfNamespace(this.#integration.lifetime.name.text, namespace);
   }
 
-  /** @param {import('./command_log.cjs').Command} command is about to be applied by this worker itself */
+  /** @param {import('./sockets/command_log.cjs').Command} command is about to be applied by this worker itself */
   noteCommand(command) {
     if (!this.rules.event) return;
     this.commandLog.add(command, performance.now(), currentCause() ?? this);
@@ -192,7 +192,7 @@ class Affinity {
     this.isCommanding = true;
   }
 
-  /** @param {import('./command_log.cjs').Command} command comes from outside. The child announces only removals. */
+  /** @param {import('./sockets/command_log.cjs').Command} command comes from outside. The child announces only removals. */
   noteJoin(command) {
     if (this.rules.event) this.commandLog.add(command, performance.now());
   }

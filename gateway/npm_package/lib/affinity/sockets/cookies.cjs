@@ -21,7 +21,7 @@ function isDeletion(attributes, setAtMs) {
 
 /**
  * @param {{ url: string, rawHeaders: string[] }} request
- * @param {import('../base/internals.cjs').Request['cookiesSet']} cookiesSet
+ * @param {import('../../base/internals.cjs').Request['cookiesSet']} cookiesSet
  * @returns {string[]} the request's new raw headers
  */
 function withCookies({ url, rawHeaders }, cookiesSet) {

@@ -3,22 +3,22 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate: nextTurn } = require('node:timers/promises');
-const { adopt } = require('../engine/accepted.cjs');
-const { guard } = require('../base/faults.cjs');
-const { decodePacket, sendPacket, skipAckIds, stopConnectTimeout, wrap } = require('../base/internals.cjs');
-const { commandKinds } = require('../child/messages.cjs');
-const { roomOfName, unpack } = require('../base/values.cjs');
+const { adopt } = require('../../engine/accepted.cjs');
+const { guard } = require('../../base/faults.cjs');
+const { decodePacket, sendPacket, skipAckIds, stopConnectTimeout, wrap } = require('../../base/internals.cjs');
+const { commandKinds } = require('../../child/messages.cjs');
+const { roomOfName, unpack } = require('../../base/values.cjs');
 const { Cause } = require('./causes.cjs');
 const { openGuest, tieToRequest } = require('./guests.cjs');
-const { callApplication } = require('./keys/keys.cjs');
+const { callApplication } = require('../keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
 const { inputOf, packetTypes } = require('./packets.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
-const { within } = require('./keys/waits.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { within } = require('../keys/waits.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('../base/internals.cjs').Socket} Socket
+ * @typedef {import('../../base/internals.cjs').Socket} Socket
  * @typedef {import('./command_log.cjs').Entry} Entry
  * @typedef {import('./moves.cjs').Identity} Identity
  * @typedef {import('./moves.cjs').Move} Move
@@ -41,7 +41,7 @@ function warnOfClose() {
 
 /**
  * Gives a new socket the ids and the data of the socket that has moved.
- * @type {(socket: Socket, identity: Identity, makeMirror: () => import('../adapter/mirror.cjs').Mirror) => void}
+ * @type {(socket: Socket, identity: Identity, makeMirror: () => import('../../adapter/mirror.cjs').Mirror) => void}
  */
 function assumeIdentity(socket, { id, firstId, pid, user, nextAckId, data }, makeMirror) {
   socket.id = firstId || id;
@@ -183,7 +183,7 @@ function resumeRoute(route, { key, identity, packets }, endedAt, cause) {
   cause.run(() => route.resume([...repeats, ...inputs], new Arrival(route, identity, endedAt, cause)));
 }
 
-/** @type {(affinity: import('./affinity.cjs').Affinity, move: Move, cause: Cause) => Promise<Verdict>} */
+/** @type {(affinity: import('../affinity.cjs').Affinity, move: Move, cause: Cause) => Promise<Verdict>} */
 async function admitMove(affinity, move, cause) {
   const { front, namespace } = move;
   const endedAt = performance.now() - (move.ageMs ?? 0);
@@ -210,7 +210,7 @@ async function admitMove(affinity, move, cause) {
 
 /**
  * The old worker closes a client whose move is refused.
- * @type {(affinity: import('./affinity.cjs').Affinity, move: Move) => Promise<Verdict>}
+ * @type {(affinity: import('../affinity.cjs').Affinity, move: Move) => Promise<Verdict>}
  */
 async function receiveMove(affinity, move) {
   const cause = new Cause();

@@ -2,12 +2,12 @@
 // packets; see gateway/program/npm_child/front_sessions.hpp.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
-const { uncount } = require('../engine/accepted.cjs');
-const { claimantOf } = require('./keys/keys.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { uncount } = require('../../engine/accepted.cjs');
+const { claimantOf } = require('../keys/keys.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('../engine/connection.cjs').Connection} Connection
+ * @typedef {import('../../engine/connection.cjs').Connection} Connection
  * @typedef {{ worker: string, session: number, id: string }} Front The client's own session, with its number and id.
  */
 
@@ -20,9 +20,9 @@ const lingeringMax = 1000;
 const lingeringGuests = new Set();
 
 /**
- * @param {import('../server/child.cjs').Child} child
+ * @param {import('../../server/child.cjs').Child} child
  * @param {number} session the result of `Child.expectSession`
- * @param {import('../engine/connection.cjs').Handshake} handshake
+ * @param {import('../../engine/connection.cjs').Handshake} handshake
  * @param {Front} front
  * @param {string} namespace is empty if the guest gets the packets of all namespaces
  */
@@ -64,7 +64,7 @@ function closeGuestLater(conn, delayMs) {
 
 /**
  * Only the front knows the cause of a transport error. Returns nothing unless the handshake is that of a guest.
- * @type {(workers: import('./keys/workers.cjs').Workers, request: object) => Promise<string> | undefined}
+ * @type {(workers: import('../keys/workers.cjs').Workers, request: object) => Promise<string> | undefined}
  */
 function askForFault(workers, request) {
   const front = fronts.get(request);

@@ -4,22 +4,22 @@
 const { performance } = require('node:perf_hooks');
 const { setImmediate } = require('node:timers');
 const { setImmediate: nextTurn } = require('node:timers/promises');
-const { guard } = require('../base/faults.cjs');
-const { deliverPacket, reportError, sendPacket } = require('../base/internals.cjs');
-const { routeActions } = require('../child/messages.cjs');
+const { guard } = require('../../base/faults.cjs');
+const { deliverPacket, reportError, sendPacket } = require('../../base/internals.cjs');
+const { routeActions } = require('../../child/messages.cjs');
 const { closeGuestLater } = require('./guests.cjs');
-const { callApplication, claimantOf } = require('./keys/keys.cjs');
+const { callApplication, claimantOf } = require('../keys/keys.cjs');
 const { moveAway } = require('./moves.cjs');
 const { kindOf, packetTypes } = require('./packets.cjs');
 const { RouteState, admissionWaitMs } = require('./route_state.cjs');
-const { keyOf } = require('./keys/rules.cjs');
-const { within } = require('./keys/waits.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { keyOf } = require('../keys/rules.cjs');
+const { within } = require('../keys/waits.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
- * @typedef {import('../base/internals.cjs').Socket} Socket
- * @typedef {import('../child/fields.cjs').Frame} Frame
+ * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
+ * @typedef {import('../../base/internals.cjs').Socket} Socket
+ * @typedef {import('../../child/fields.cjs').Frame} Frame
  * @typedef {import('./packets.cjs').Packet} Packet
  * @typedef {import('./packets.cjs').Input} Input
  */

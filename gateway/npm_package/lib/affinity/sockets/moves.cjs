@@ -6,21 +6,21 @@
 // Limits: with the rule `keepData`, a client is closed if its `socket.data` exceeds `dataBytesMax`.
 'use strict';
 const { performance } = require('node:perf_hooks');
-const { closeMovedSocket, nextAckIdOf } = require('../base/internals.cjs');
-const { mirrorOf } = require('../adapter/mirror.cjs');
-const { namesOfRooms } = require('../base/values.cjs');
+const { closeMovedSocket, nextAckIdOf } = require('../../base/internals.cjs');
+const { mirrorOf } = require('../../adapter/mirror.cjs');
+const { namesOfRooms } = require('../../base/values.cjs');
 const { Cause } = require('./causes.cjs');
 const { withCookies } = require('./cookies.cjs');
-const { callApplication } = require('./keys/keys.cjs');
+const { callApplication } = require('../keys/keys.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
-const { Refusal } = require('./keys/rules.cjs');
-const { packState } = require('./keys/saved_state.cjs');
-const { within } = require('./keys/waits.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { Refusal } = require('../keys/rules.cjs');
+const { packState } = require('../keys/saved_state.cjs');
+const { within } = require('../keys/waits.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('../child/fields.cjs').Frame} Frame
- * @typedef {import('../base/internals.cjs').Socket} Socket
+ * @typedef {import('../../child/fields.cjs').Frame} Frame
+ * @typedef {import('../../base/internals.cjs').Socket} Socket
  * @typedef {import('./socket_route.cjs').SocketRoute} SocketRoute
  * @typedef {object} Identity What a connected socket takes along. Release 0.6 neither sends nor reads the optional members.
  * @property {string} id
@@ -38,7 +38,7 @@ const { warnOnce } = require('../base/warnings.cjs');
  * @property {string} key
  * @property {string} namespace
  * @property {import('./guests.cjs').Front} front
- * @property {import('./requests/request_copy.cjs').RequestCopy} handshake
+ * @property {import('../requests/request_copy.cjs').RequestCopy} handshake
  * @property {Identity} [identity] is missing if the first packet is a CONNECT
  * @property {Frame[][]} packets
  * @property {number} [ageMs] the time since the end of the old socket

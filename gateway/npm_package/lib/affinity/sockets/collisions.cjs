@@ -5,11 +5,11 @@
 // gateway/program/npm_child/app_affinity.hpp. It cannot read the messages between applications, so these wait here for the vote.
 'use strict';
 const { setImmediate: nextTurn } = require('node:timers/promises');
-const { namespacesOf } = require('../base/internals.cjs');
-const { callApplication } = require('./keys/keys.cjs');
+const { namespacesOf } = require('../../base/internals.cjs');
+const { callApplication } = require('../keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
-const { within } = require('./keys/waits.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { within } = require('../keys/waits.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /** Keeps a handler that hangs from cutting this worker off from the winner's room for ever. */
 const handlerWaitMs = 10_000;
@@ -21,7 +21,7 @@ class Collisions {
   #lastVerdict;
   #affinity;
 
-  /** @param {import('./affinity.cjs').Affinity} affinity */
+  /** @param {import('../affinity.cjs').Affinity} affinity */
   constructor(affinity) {
     this.#affinity = affinity;
   }
@@ -56,7 +56,7 @@ class Collisions {
   /**
    * Closes the clients of a used key that is lost, and tells the application. The sockets in its room are closed even if they
    * have never named the key, because they would get the winner's events.
-   * @param {import('./keys/keys.cjs').HeldKey} entry
+   * @param {import('../keys/keys.cjs').HeldKey} entry
    * @returns {Promise<boolean>} resolves when the handlers have ended; to false if those of another loss of the key still run
    */
   async evict({ key, members }) {

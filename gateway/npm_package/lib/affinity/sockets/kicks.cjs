@@ -3,15 +3,15 @@
 //
 //     a guest ── kick ──> the front, which tells the client ── kicked ──> all workers, because sockets move on without the front
 'use strict';
-const { closeSocket, namespacesOf, sendPacket } = require('../base/internals.cjs');
-const { commandKinds } = require('../child/messages.cjs');
-const { nameOfRoom } = require('../base/values.cjs');
+const { closeSocket, namespacesOf, sendPacket } = require('../../base/internals.cjs');
+const { commandKinds } = require('../../child/messages.cjs');
+const { nameOfRoom } = require('../../base/values.cjs');
 const { frontWaitMs } = require('./guests.cjs');
-const { callApplication } = require('./keys/keys.cjs');
+const { callApplication } = require('../keys/keys.cjs');
 const { packetTypes } = require('./packets.cjs');
 
 /**
- * @typedef {import('./affinity.cjs').Affinity} Affinity
+ * @typedef {import('../affinity.cjs').Affinity} Affinity
  * @typedef {import('./session_router.cjs').SessionRouter} SessionRouter
  */
 

@@ -10,10 +10,10 @@
 //
 // Limits: the log has the commands of `keptMs`, up to `bytesMax`. A client is closed if its move outlasts them.
 'use strict';
-const { commandKinds } = require('../child/messages.cjs');
+const { commandKinds } = require('../../child/messages.cjs');
 
 /**
- * @typedef {{ selection: import('../child/to_child.cjs').SocketSelection, kind: number, rooms: string[] }} Command
+ * @typedef {{ selection: import('../../child/to_child.cjs').SocketSelection, kind: number, rooms: string[] }} Command
  * @typedef {Command & { text: string, at: number, number: number, cause?: object }} Entry
  * @typedef {object} Receipt Its ages and its span count back from the end of the old socket.
  * @property {string} nsp

@@ -2,7 +2,7 @@
 'use strict';
 
 /**
- * @typedef {import('../child/fields.cjs').Frame} Frame
+ * @typedef {import('../../child/fields.cjs').Frame} Frame
  * @typedef {{ type: number, nsp: string, id?: number, data?: any }} Packet
  * @typedef {object} Content
  * @property {Packet} packet

@@ -3,15 +3,15 @@
 //
 // Limits: this worker keeps the questions of `askersMax` sockets, and a socket takes those of `movesMax` moves along.
 'use strict';
-const { guard } = require('../base/faults.cjs');
-const { awaitedAckIdsOf, decodePacket, deliverAck } = require('../base/internals.cjs');
-const { mirrorOf } = require('../adapter/mirror.cjs');
-const { callApplication } = require('./keys/keys.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { guard } = require('../../base/faults.cjs');
+const { awaitedAckIdsOf, decodePacket, deliverAck } = require('../../base/internals.cjs');
+const { mirrorOf } = require('../../adapter/mirror.cjs');
+const { callApplication } = require('../keys/keys.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('../base/internals.cjs').Socket} Socket
- * @typedef {import('../child/fields.cjs').Frame} Frame
+ * @typedef {import('../../base/internals.cjs').Socket} Socket
+ * @typedef {import('../../child/fields.cjs').Frame} Frame
  * @typedef {{ worker: string, number: number, ids: Set<unknown> }} Asker An ended socket, by the number of its mirror.
  */
 
@@ -25,7 +25,7 @@ class Questions {
   #askers = new Map();
   #workers;
 
-  /** @param {import('./keys/workers.cjs').Workers} workers */
+  /** @param {import('../keys/workers.cjs').Workers} workers */
   constructor(workers) {
     this.#workers = workers;
     workers.handlers.set('ack', ({ number, frames }) => this.#onAck(number, frames));

@@ -8,20 +8,20 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate } = require('node:timers');
-const { guard, onFault } = require('../base/faults.cjs');
-const { stopConnectTimeout } = require('../base/internals.cjs');
-const { asFrame, asList } = require('../child/fields.cjs');
-const { routeActions } = require('../child/messages.cjs');
+const { guard, onFault } = require('../../base/faults.cjs');
+const { stopConnectTimeout } = require('../../base/internals.cjs');
+const { asFrame, asList } = require('../../child/fields.cjs');
+const { routeActions } = require('../../child/messages.cjs');
 const { askForFault } = require('./guests.cjs');
-const { callApplication } = require('./keys/keys.cjs');
+const { callApplication } = require('../keys/keys.cjs');
 const { kickElsewhere } = require('./kicks.cjs');
 const { inputOf, kindOf, packetTypes } = require('./packets.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
 const { SocketRoute } = require('./socket_route.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('../child/fields.cjs').Frame} Frame
+ * @typedef {import('../../child/fields.cjs').Frame} Frame
  * @typedef {import('./packets.cjs').Packet} Packet
  */
 
@@ -46,7 +46,7 @@ const isAlias = (namespace) => /^(?!\/)|^\/\/|[\0- #\\]|\/(\.|%2e){1,2}(\/|$)/i.
 class SessionRouter {
   /** @type {Map<string, SocketRoute>} by namespace */
   routes = new Map();
-  /** @type {import('../base/internals.cjs').Client} */
+  /** @type {import('../../base/internals.cjs').Client} */
   // @ts-expect-error: `patchForAffinity` sets it, and JSDoc cannot declare a later assignment.
   client;
   /** True while Socket.IO gets a packet that has passed its route. */
@@ -72,9 +72,9 @@ class SessionRouter {
   #remoteFront;
 
   /**
-   * @param {import('./affinity.cjs').Affinity} affinity
-   * @param {import('./requests/entrance.cjs').Entrance} entrance
-   * @param {import('../engine/connection.cjs').Connection} conn Socket.IO must not listen to it yet.
+   * @param {import('../affinity.cjs').Affinity} affinity
+   * @param {import('../requests/entrance.cjs').Entrance} entrance
+   * @param {import('../../engine/connection.cjs').Connection} conn Socket.IO must not listen to it yet.
    * @param {import('./guests.cjs').Front} [front] is given for a guest
    */
   constructor(affinity, entrance, conn, front) {
@@ -180,7 +180,7 @@ class SessionRouter {
 
   /**
    * The front closes a client without any socket after Socket.IO's `connectTimeout`, so it must learn of a guest's socket.
-   * @param {import('../base/internals.cjs').Socket} socket
+   * @param {import('../../base/internals.cjs').Socket} socket
    */
   noteAdmission({ id, nsp: { name: namespace } }) {
     const front = this.#remoteFront;
