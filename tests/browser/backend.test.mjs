@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { patience_ms, startProgram, until, within } from '../clients/lib/server.mjs';
-import { Fleet, Process, temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { Fleet, Process, temporaryFolder } from '../lib/launcher.mjs';
 import { launch } from './browser.mjs';
 
 const require = createRequire(new URL('../clients/', import.meta.url));

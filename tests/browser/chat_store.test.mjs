@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { numbered, sendAll } from '../clients/lib/chat.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { patience_ms, unique, until } from '../clients/lib/server.mjs';
-import { Process, temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { Process, temporaryFolder } from '../lib/launcher.mjs';
 import { launch } from './browser.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

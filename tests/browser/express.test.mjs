@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
 import { patience_ms, until } from '../clients/lib/server.mjs';
-import { Process, get, isAlive, program } from '../cluster/lib/launcher.mjs';
+import { Process, get, isAlive, program } from '../lib/launcher.mjs';
 import { Random } from '../nemesis/lib/random.mjs';
 import { childrenOf, fromRoot, makeProject, urlOf } from '../node/project.mjs';
 import { launch } from './browser.mjs';

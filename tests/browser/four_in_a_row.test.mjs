@@ -8,7 +8,7 @@ import { it } from 'node:test';
 import { drop, newGame, viewOf } from '../../examples/four_in_a_row/game.mjs';
 import { releases } from '../clients/lib/deps.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
-import { isAlive } from '../cluster/lib/launcher.mjs';
+import { isAlive } from '../lib/launcher.mjs';
 import { childrenOf, fromRoot, makeProject, runNode, urlOf } from '../node/project.mjs';
 import { launch } from './browser.mjs';
 

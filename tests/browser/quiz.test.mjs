@@ -7,8 +7,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { it } from 'node:test';
 import { until } from '../clients/lib/server.mjs';
-import { Fleet, nameOf } from '../cluster/lib/launcher.mjs';
-import { slowness } from '../cluster/lib/wait.mjs';
+import { Fleet, nameOf } from '../lib/launcher.mjs';
+import { slowness } from '../lib/wait.mjs';
 import { launch } from './browser.mjs';
 
 const roundMs = 4000 * slowness;

@@ -9,7 +9,7 @@ import { after, before, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { until } from '../clients/lib/server.mjs';
-import { Fleet, nameOf, temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { Fleet, nameOf, temporaryFolder } from '../lib/launcher.mjs';
 import { launch } from './browser.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');

@@ -5,7 +5,7 @@ import { createHmac, pbkdf2Sync } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe } from 'node:test';
-import { formed } from '../cluster/lib/launcher.mjs';
+import { formed } from '../lib/launcher.mjs';
 import { api, argumentsOf, heard, now, pause, roomsOf, scene, sign } from './backend/lib.mjs';
 import { oldReleases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import { describe, it } from 'node:test';
-import { formed } from '../cluster/lib/launcher.mjs';
+import { formed } from '../lib/launcher.mjs';
 import { releases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
 import { event, patience_ms, startProgram, until, within } from './lib/server.mjs';

@@ -1,7 +1,7 @@
 // What a store adds to the chat's protocol (examples/chat/PROTOCOL.md). GOSSAMER_BIN is the gossamer program.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { temporaryFolder } from '../lib/launcher.mjs';
 import { ask, good, member, numbered, sendAll } from './lib/chat.mjs';
 import { event, startGossamer, unique } from './lib/server.mjs';
 

@@ -2,7 +2,7 @@
 // worker. Release 0.1 has one program for both.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, it } from 'node:test';
-import { Process } from '../cluster/lib/launcher.mjs';
+import { Process } from '../lib/launcher.mjs';
 import { releases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
 import { event, patience_ms, startProgram, until, within } from './lib/server.mjs';

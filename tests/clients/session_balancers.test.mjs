@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { launch } from '../browser/browser.mjs';
-import { Process, metric, temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { Process, metric, temporaryFolder } from '../lib/launcher.mjs';
 import { subjects, token } from './lib/balancer_subjects.mjs';
 import { oldReleases, releases } from './lib/deps.mjs';
 import { ask } from './lib/nodes.mjs';

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { api, argumentsOf, heard, scene, sign, variables } from '../clients/backend/lib.mjs';
 import { all_transports } from './lib/audience.mjs';
 import { assertDelivery } from './lib/checker.mjs';
-import { patience_ms, until } from './lib/launcher.mjs';
+import { patience_ms, until } from '../lib/launcher.mjs';
 import { Loops } from './lib/loops.mjs';
 
 const room = 'team:7';

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { releases } from '../clients/lib/deps.mjs';
 import { assertDelivery } from './lib/checker.mjs';
-import { patience_ms, until } from './lib/launcher.mjs';
-import { runCases } from './lib/stage.mjs';
-import { slowness } from './lib/wait.mjs';
+import { patience_ms, until } from '../lib/launcher.mjs';
+import { runCases } from '../lib/stage.mjs';
+import { slowness } from '../lib/wait.mjs';
 
 const editors = 30;
 const copied = { COPIES: '2', GOSSAMER_CLUSTER_PROFILE: 'fast' };

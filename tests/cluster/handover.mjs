@@ -11,8 +11,8 @@ import { startNginx } from '../clients/lib/nginx.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { Redis } from '../redis/redis.mjs';
 import { Audience, Listener, numbered, speaker } from './lib/audience.mjs';
-import { environment, program, until } from './lib/launcher.mjs';
-import { runCases } from './lib/stage.mjs';
+import { environment, program, until } from '../lib/launcher.mjs';
+import { runCases } from '../lib/stage.mjs';
 
 const report = (text) => console.log(`     ${text}`);
 /** Streams from every node, and by kept handles. Too much work for one process with thousands of clients. */

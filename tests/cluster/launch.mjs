@@ -14,8 +14,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { Fleet, formed, get, isAlive, nameOf, patience_ms, program, runToExit, until } from './lib/launcher.mjs';
-import { select } from './lib/select.mjs';
+import { Fleet, formed, get, isAlive, nameOf, patience_ms, program, runToExit, until } from '../lib/launcher.mjs';
+import { select } from '../lib/select.mjs';
 import { startStrangers } from './lib/strangers.mjs';
 
 /** Official clients that return by themselves, as in a browser. */

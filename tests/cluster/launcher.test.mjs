@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
-import { patience_ms } from './lib/wait.mjs';
+import { patience_ms } from '../lib/wait.mjs';
 
 const suites = {
-  JavaScript: [process.execPath, '--input-type=module', '-e', `import { Process, until } from '../cluster/lib/launcher.mjs';
+  JavaScript: [process.execPath, '--input-type=module', '-e', `import { Process, until } from '../lib/launcher.mjs';
     const server = new Process(['sh', '-c', process.env.SCRIPT]);
     await until(() => server.exit, 'the exit');
     process.exit(server.exit.code ?? 0);`],

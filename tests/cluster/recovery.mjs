@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { api, argumentsOf, openClient, pause, sign, variables } from '../clients/backend/lib.mjs';
 import { assertDelivery } from './lib/checker.mjs';
-import { isAlive, metric, nameOf, patience_ms, program, until } from './lib/launcher.mjs';
-import { runCases } from './lib/stage.mjs';
-import { slowness } from './lib/wait.mjs';
+import { isAlive, metric, nameOf, patience_ms, program, until } from '../lib/launcher.mjs';
+import { runCases } from '../lib/stage.mjs';
+import { slowness } from '../lib/wait.mjs';
 
 const wave_size = 100;
 const reconnection_delay_ms = 1000;

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { Cluster, secret } from './lib/cluster.mjs';
 import { runCase } from './lib/run_case.mjs';
-import { select } from './lib/select.mjs';
-import { waitFor } from './lib/wait.mjs';
+import { select } from '../lib/select.mjs';
+import { waitFor } from '../lib/wait.mjs';
 import { programOf } from './roll_releases.mjs';
 
 const env = { CLUSTER_PROFILE: 'fast' }; // the server of 0.2 has no other

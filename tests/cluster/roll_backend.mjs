@@ -16,9 +16,9 @@ import { argumentsOf, comeBack, openClient, secrets, sign, variables } from '../
 import { request } from '../compat/requests.mjs';
 import { mergeBehindBalancer } from './lib/balanced_seed.mjs';
 import { assertDelivery } from './lib/checker.mjs';
-import { Fleet, patience_ms, program as newProgram, releasedPrograms, until } from './lib/launcher.mjs';
+import { Fleet, patience_ms, program as newProgram, releasedPrograms, until } from '../lib/launcher.mjs';
 import { Loops } from './lib/loops.mjs';
-import { runCases } from './lib/stage.mjs';
+import { runCases } from '../lib/stage.mjs';
 import { programOf } from './roll_releases.mjs';
 
 const release = process.env.RELEASE ?? '0.7';

@@ -1,7 +1,7 @@
 // The programs of the releases that a roll starts from.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { releasedPrograms } from './lib/launcher.mjs';
+import { releasedPrograms } from '../lib/launcher.mjs';
 
 /** The commit of each release, and the variables that name its programs if they are already built. */
 const releases = {

@@ -20,7 +20,7 @@ import { answering, ask, barrier, connect, startNodes } from '../clients/lib/nod
 import { freePorts } from '../clients/lib/ports.mjs';
 import { until, within } from '../clients/lib/server.mjs';
 import { violation } from './lib/checker.mjs';
-import { select } from './lib/select.mjs';
+import { select } from '../lib/select.mjs';
 
 const margin = 1000; // ms
 const transports = [['polling'], ['polling', 'websocket'], ['websocket']];

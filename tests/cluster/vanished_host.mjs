@@ -15,8 +15,8 @@ import { event, never_ms } from '../clients/lib/server.mjs';
 import { files, startShipped } from '../clients/lib/shipped.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { Network, unshare, whyUnavailable } from './lib/network.mjs';
-import { select } from './lib/select.mjs';
-import { patience_ms, slowness, waitFor } from './lib/wait.mjs';
+import { select } from '../lib/select.mjs';
+import { patience_ms, slowness, waitFor } from '../lib/wait.mjs';
 
 const heartbeat_ms = 6500; // ping_interval + ping_timeout of the profile `matrix`: a client notices the loss by then
 // With the heartbeat, this stays below the 20 s after which a client gives up an attempt that hangs.

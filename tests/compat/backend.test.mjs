@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { now, scene, sign, variables } from '../clients/backend/lib.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
-import { get } from '../cluster/lib/launcher.mjs';
+import { get } from '../lib/launcher.mjs';
 import { request } from './requests.mjs';
 
 const releases = { '0.3': 'be50522', '0.4': '355c749', '0.5': '2d59a98', '0.6': '527b02d' };

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { within } from '../clients/lib/poll.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { Process, get, program, runToExit, sumIn } from '../cluster/lib/launcher.mjs';
-import { runCases, secret } from '../cluster/lib/stage.mjs';
-import { endless_ms, patience_ms, waitFor } from '../cluster/lib/wait.mjs';
+import { Process, get, program, runToExit, sumIn } from '../lib/launcher.mjs';
+import { runCases, secret } from '../lib/stage.mjs';
+import { endless_ms, patience_ms, waitFor } from '../lib/wait.mjs';
 import {
   Application, Project, each, fromRoot, holderOf, linesOf, linked, outputOf, preload, spawnNode,
 } from './node_project.mjs';

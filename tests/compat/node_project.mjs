@@ -11,8 +11,8 @@ import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { within } from '../clients/lib/poll.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { Process, isAlive, runToExit, sumIn, temporaryFolder } from '../cluster/lib/launcher.mjs';
-import { patience_ms, waitFor } from '../cluster/lib/wait.mjs';
+import { Process, isAlive, runToExit, sumIn, temporaryFolder } from '../lib/launcher.mjs';
+import { patience_ms, waitFor } from '../lib/wait.mjs';
 
 export const fromRoot = (name) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
 export const releasedPackages = JSON.parse(fs.readFileSync(fromRoot('tests/compat/2d59a98/packages.json'), 'utf8'));

@@ -6,9 +6,9 @@ import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { get, program, runToExit, sumIn } from '../cluster/lib/launcher.mjs';
-import { runCases } from '../cluster/lib/stage.mjs';
-import { patience_ms, waitFor } from '../cluster/lib/wait.mjs';
+import { get, program, runToExit, sumIn } from '../lib/launcher.mjs';
+import { runCases } from '../lib/stage.mjs';
+import { patience_ms, waitFor } from '../lib/wait.mjs';
 import {
   Application, Project, assertOneServer, each, fromRoot, linesOf, linked, outputOf, preload, releasedPackages,
 } from './node_project.mjs';

@@ -8,9 +8,9 @@ import fs from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { within } from '../clients/lib/poll.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { Process, isAlive, program as newProgram, runToExit, temporaryFolder } from '../cluster/lib/launcher.mjs';
-import { runCases, secret } from '../cluster/lib/stage.mjs';
-import { patience_ms, waitFor } from '../cluster/lib/wait.mjs';
+import { Process, isAlive, program as newProgram, runToExit, temporaryFolder } from '../lib/launcher.mjs';
+import { runCases, secret } from '../lib/stage.mjs';
+import { patience_ms, waitFor } from '../lib/wait.mjs';
 import { commitOf, programOf } from '../cluster/roll_releases.mjs';
 import {
   Application, Project, assertOneServer, each, fromRoot, holderOf, linked, outputOf, preload, spawnNode,

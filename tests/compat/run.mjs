@@ -3,9 +3,9 @@
 //   node run.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { isAlive, program, temporaryFolder } from '../cluster/lib/launcher.mjs';
-import { runCases } from '../cluster/lib/stage.mjs';
-import { waitFor } from '../cluster/lib/wait.mjs';
+import { isAlive, program, temporaryFolder } from '../lib/launcher.mjs';
+import { runCases } from '../lib/stage.mjs';
+import { waitFor } from '../lib/wait.mjs';
 import { Application, Project, assertOneServer, each, fromRoot, linesOf, linked } from './node_project.mjs';
 
 const project = new Project();

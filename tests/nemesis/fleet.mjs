@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { temporaryFolder } from '../lib/launcher.mjs';
 import { runInNamespaces } from '../cluster/lib/namespaces.mjs';
 import { figuresOf } from './fleet/figures.mjs';
 import { nativePlans, plans } from './fleet/plans.mjs';

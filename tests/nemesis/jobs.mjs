@@ -2,8 +2,8 @@
 //
 //   JOBS_NODE=PROGRAM node jobs.mjs [PLAN...] [--repeat N] [--jobs N]
 import { runInNamespaces } from '../cluster/lib/namespaces.mjs';
-import { runOnStage } from '../cluster/lib/stage.mjs';
-import { patience_ms } from '../cluster/lib/wait.mjs';
+import { runOnStage } from '../lib/stage.mjs';
+import { patience_ms } from '../lib/wait.mjs';
 import { JobsTrial } from './jobs/trial.mjs';
 import { Random } from './lib/random.mjs';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { until } from '../clients/lib/server.mjs';
-import { isAlive } from '../cluster/lib/launcher.mjs';
+import { isAlive } from '../lib/launcher.mjs';
 import { ask, assertHeldByChild, connected } from './harness.mjs';
 import { isControl, makeProject, preload, runNode, urlOf } from './project.mjs';
 

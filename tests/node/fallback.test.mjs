@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { event, until } from '../clients/lib/server.mjs';
-import { patience_ms } from '../cluster/lib/wait.mjs';
+import { patience_ms } from '../lib/wait.mjs';
 import { ask, connected } from './harness.mjs';
 import { makeProject, preload, runNode, urlOf } from './project.mjs';
 

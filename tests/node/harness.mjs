@@ -5,7 +5,7 @@ import http from 'node:http';
 import { io as connectTo } from 'socket.io-client';
 import { attach } from '../../gateway/npm_package/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
-import { isAlive, sumIn } from '../cluster/lib/launcher.mjs';
+import { isAlive, sumIn } from '../lib/launcher.mjs';
 import { Front, viaFront } from './front/front.mjs';
 import { childrenOf, readProc } from './project.mjs';
 import { frontMode, isControl, socketIoPackage } from './variant.cjs';

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { it } from 'node:test';
 import { adviceByOption } from '../../gateway/npm_package/lib/child/ignored_options.cjs';
 import { flagsOf } from '../../gateway/npm_package/lib/child/settings.cjs';
-import { program } from '../cluster/lib/launcher.mjs';
+import { program } from '../lib/launcher.mjs';
 import { makeProject, preload, runNode } from './project.mjs';
 
 const refusedOptions = ['proxy_protocol'];

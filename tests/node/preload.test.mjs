@@ -5,7 +5,7 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { buildSync } from 'esbuild';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
-import { Process, program, temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { Process, program, temporaryFolder } from '../lib/launcher.mjs';
 import { ask, assertHeldByChild, client, connected, heardBy, isControl, itOnGossamer } from './harness.mjs';
 import { childrenOf, fromRoot, makeProject, preload, runNode, urlOf } from './project.mjs';
 

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { Process, program, temporaryFolder } from '../cluster/lib/launcher.mjs';
+import { Process, program, temporaryFolder } from '../lib/launcher.mjs';
 import { isControl, socketIoPackage } from './variant.cjs';
 
 export { isControl };

@@ -1,7 +1,7 @@
 """The launcher of the Python tests: `Process` runs one server, and `formed` waits until nodes know each other.
 
 GOSSAMER_PROGRAM is the path of the gossamer program. A crash prints a line with "crash: " and fails the suite.
-tests/cluster/lib/launcher.mjs does the same for JavaScript.
+tests/lib/launcher.mjs does the same for JavaScript.
 """
 import atexit
 import contextlib

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { event, startProgram, startServer, until } from '../clients/lib/server.mjs';
-import { spawnCommand } from '../cluster/lib/launcher.mjs';
+import { spawnCommand } from '../lib/launcher.mjs';
 import { Redis } from './redis.mjs';
 
 /** Runs a program to its end. */

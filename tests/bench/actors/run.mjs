@@ -6,7 +6,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { Process, temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { Process, temporaryFolder } from '../../lib/launcher.mjs';
 import { choose, helpList, interleave, required, requirePrograms, startBenchmark } from '../lib/driver.mjs';
 import { median, pairedRatios, percentile } from '../lib/figures.mjs';
 import * as option from '../lib/options.mjs';

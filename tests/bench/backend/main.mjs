@@ -1,6 +1,6 @@
 // The comparison that run.sh starts. The table goes to stdout, and progress to stderr.
 import os from 'node:os';
-import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { temporaryFolder } from '../../lib/launcher.mjs';
 import { cannotRun, choose, helpList, interleave, readVariable, startBenchmark } from '../lib/driver.mjs';
 import { median } from '../lib/figures.mjs';
 import * as option from '../lib/options.mjs';

@@ -14,7 +14,7 @@ import { pause, runScene, sign } from '../../clients/backend/lib.mjs';
 import { event, patience_ms, until } from '../../clients/lib/server.mjs';
 import { Cluster } from '../../cluster/lib/cluster.mjs';
 import { Network, unshare, whyUnavailable } from '../../cluster/lib/network.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { cannotRun, requirePrograms, startBenchmark } from '../lib/driver.mjs';
 import { median } from '../lib/figures.mjs';
 import * as option from '../lib/options.mjs';

@@ -1,6 +1,6 @@
 // What the benchmarks of clusters in backend mode share: parallel operations, and samples of a node.
 import assert from 'node:assert/strict';
-import { get } from '../../cluster/lib/launcher.mjs';
+import { get } from '../../lib/launcher.mjs';
 import { coarseCpuMicroseconds, memoryBytes } from '../lib/processes.mjs';
 
 /** Calls `operation(item, index)` for each item, `in_flight` at a time. */

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { api, runScene, sign } from '../../clients/backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { within } from '../../clients/lib/server.mjs';
-import { patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { patience_ms, until } from '../../lib/launcher.mjs';
 import { startBenchmark } from '../lib/driver.mjs';
 import * as option from '../lib/options.mjs';
 import { printRow } from '../lib/tables.mjs';

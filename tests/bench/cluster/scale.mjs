@@ -15,7 +15,7 @@ import { runScene, secrets, sign } from '../../clients/backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { startProgram, within } from '../../clients/lib/server.mjs';
-import { patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { patience_ms, until } from '../../lib/launcher.mjs';
 import { cannotRun, startBenchmark } from '../lib/driver.mjs';
 import { percentile } from '../lib/figures.mjs';
 import * as option from '../lib/options.mjs';

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { formed, temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { formed, temporaryFolder } from '../../lib/launcher.mjs';
 import { root } from '../lib/options.mjs';
 
 const here = import.meta.dirname;

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { secrets } from '../../clients/backend/lib.mjs';
 import { event } from '../../clients/lib/server.mjs';
-import { get, patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { get, patience_ms, until } from '../../lib/launcher.mjs';
 import { payloadOf } from '../backend/client.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { startBenchmark } from '../lib/driver.mjs';

@@ -1,7 +1,7 @@
 // The CPU time of replays to clients that return at once, against that of the live delivery. README.md has the method.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runScene } from '../../clients/backend/lib.mjs';
-import { until } from '../../cluster/lib/launcher.mjs';
+import { until } from '../../lib/launcher.mjs';
 import { sum } from '../lib/figures.mjs';
 import { costMeter } from '../lib/processes.mjs';
 import { printRow } from '../lib/tables.mjs';

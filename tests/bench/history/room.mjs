@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { sign } from '../../clients/backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { event, within } from '../../clients/lib/server.mjs';
-import { patience_ms } from '../../cluster/lib/launcher.mjs';
+import { patience_ms } from '../../lib/launcher.mjs';
 import { payloadOf } from '../backend/client.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { call, entryOf, inTurn, publishAll, range } from './lib.mjs';

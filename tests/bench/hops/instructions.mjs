@@ -11,7 +11,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { runScene } from '../../clients/backend/lib.mjs';
-import { patience_ms } from '../../cluster/lib/launcher.mjs';
+import { patience_ms } from '../../lib/launcher.mjs';
 import { cannotRun, requirePrograms, startBenchmark } from '../lib/driver.mjs';
 import * as option from '../lib/options.mjs';
 import { threadsOf } from '../lib/processes.mjs';

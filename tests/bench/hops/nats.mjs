@@ -1,7 +1,7 @@
 // Two NATS servers with a TLS route between them.
 import { spawnSync } from 'node:child_process';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { Process, get, until } from '../../cluster/lib/launcher.mjs';
+import { Process, get, until } from '../../lib/launcher.mjs';
 import { makeCertificate } from '../compare/servers.mjs';
 
 /** Returns the version of this nats-server, or nothing if it does not run. */

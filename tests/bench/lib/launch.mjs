@@ -1,5 +1,5 @@
 // Starts the servers of a comparison. All of them run on CPU 0.
-import { Process } from '../../cluster/lib/launcher.mjs';
+import { Process } from '../../lib/launcher.mjs';
 
 const stop_ms = 5000;
 

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { patience_ms, temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { patience_ms, temporaryFolder } from '../../lib/launcher.mjs';
 import { startPostgres } from '../../store/lib/postgres.mjs';
 import { tool, toolEnvironment } from '../../store/lib/tools.mjs';
 import { entryOf } from '../history/lib.mjs';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { secrets } from '../../clients/backend/lib.mjs';
-import { until } from '../../cluster/lib/launcher.mjs';
+import { until } from '../../lib/launcher.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { call, entryOf, inTurn, nodeOptions, publishAll, range } from '../history/lib.mjs';
 import { Room, converse } from '../history/room.mjs';

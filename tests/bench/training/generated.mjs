@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { Process, environment, formed, isAlive, patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { Process, environment, formed, isAlive, patience_ms, until } from '../../lib/launcher.mjs';
 import { withDescendants } from '../lib/processes.mjs';
 
 const fileAt = (name) => fileURLToPath(new URL(name, import.meta.url));

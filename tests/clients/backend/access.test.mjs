@@ -1,7 +1,7 @@
 // Access that the backend has taken away stays away, whatever a client, a slow hook or a slow node does meanwhile.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { unique, until } from '../lib/server.mjs';
 import { api, gate, heard, now, outcome, ownConnection, pause, roomsOf, scene, sign } from './lib.mjs';
 

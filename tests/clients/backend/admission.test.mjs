@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { oldReleases, releases } from '../lib/deps.mjs';
 import { event, until } from '../lib/server.mjs';
 import { api, heard, now, outcome, roomsOf, scene, secrets, sign, variables } from './lib.mjs';

@@ -1,8 +1,8 @@
 // A backend that keeps its connections to the API open, and never repeats a call, does not notice that nodes stop.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { get, until } from '../../cluster/lib/launcher.mjs';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { get, until } from '../../lib/launcher.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { never_ms } from '../lib/server.mjs';
 import { api, ownConnection, scene, variables } from './lib.mjs';
 

@@ -11,8 +11,8 @@ import https from 'node:https';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Webhook } from 'standardwebhooks';
-import { runToExit } from '../../cluster/lib/launcher.mjs';
-import { Stage } from '../../cluster/lib/stage.mjs';
+import { runToExit } from '../../lib/launcher.mjs';
+import { Stage } from '../../lib/stage.mjs';
 import { releases } from '../lib/deps.mjs';
 import { event, patience_ms, until } from '../lib/server.mjs';
 

@@ -1,7 +1,7 @@
 // Presence and recovery on real nodes, through kills, pauses and rolls.
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { until } from '../../cluster/lib/launcher.mjs';
+import { until } from '../../lib/launcher.mjs';
 import { WebSocket } from '../lib/deps.mjs';
 import { event } from '../lib/server.mjs';
 import { api, heard, outcome, roomsOf, scene, sign, variables } from './lib.mjs';

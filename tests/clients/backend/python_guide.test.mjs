@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Process } from '../../cluster/lib/launcher.mjs';
+import { Process } from '../../lib/launcher.mjs';
 import { until } from '../lib/server.mjs';
 import { api, scene, variables } from './lib.mjs';
 import { answerOf, badGateway, becomes, expired, inTurn, publish, recovery, token } from './module_lib.mjs';

@@ -3,7 +3,7 @@
 // ALL_ROLLS=1 adds the slower rolls of several nodes.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { Fleet, patience_ms } from '../../cluster/lib/launcher.mjs';
+import { Fleet, patience_ms } from '../../lib/launcher.mjs';
 import { poll } from '../lib/poll.mjs';
 import { unique, until } from '../lib/server.mjs';
 import { api, argumentsOf, comeBack, gate, goAway, heard, now, outcome, scene, sharedScene, sign, variables } from './lib.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import path from 'node:path';
 import tls from 'node:tls';
-import { patience_ms } from '../../cluster/lib/launcher.mjs';
+import { patience_ms } from '../../lib/launcher.mjs';
 import { event, until } from '../lib/server.mjs';
 import { api, argumentsOf, pause, scene, sign } from './lib.mjs';
 

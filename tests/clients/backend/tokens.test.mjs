@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createPublicKey, randomBytes } from 'node:crypto';
 import { describe } from 'node:test';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { patience_ms, startProgram, until } from '../lib/server.mjs';
 import { makeKey, secret, signWithEdwardsKey, signedByBoth } from './keys.mjs';
 import { api, heard, now, outcome, scene, sharedScene, sign, variables } from './lib.mjs';

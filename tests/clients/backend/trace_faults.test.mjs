@@ -2,7 +2,7 @@
 // DOCUMENTS_BIN is a C++ program.
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { patience_ms, until, within } from '../lib/server.mjs';
 import { Polling } from '../lib/wire.mjs';
 import { makeKey } from './keys.mjs';

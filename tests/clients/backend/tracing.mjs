@@ -1,6 +1,6 @@
 // Runs `gossamer trace` and other commands against the nodes of a stage.
 import { isDeepStrictEqual } from 'node:util';
-import { Process, program } from '../../cluster/lib/launcher.mjs';
+import { Process, program } from '../../lib/launcher.mjs';
 import { patience_ms, until, within } from '../lib/server.mjs';
 
 /** The options of a server without a cluster. */

@@ -1,7 +1,7 @@
 // A cluster of three nodes for each of gossamer's uses, as session_balancers.test.mjs needs them.
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { Process, formed, program } from '../../cluster/lib/launcher.mjs';
+import { Process, formed, program } from '../../lib/launcher.mjs';
 import { secret } from '../../nemesis/lib/boot.mjs';
 import { tokenOf } from '../../nemesis/lib/client.mjs';
 import { ask, connect } from './nodes.mjs';

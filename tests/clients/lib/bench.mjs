@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import { Server } from 'socket.io';
-import { spawnCommand } from '../../cluster/lib/launcher.mjs';
+import { spawnCommand } from '../../lib/launcher.mjs';
 
 /** Starts it. `done` gives { code, stdout, stderr }. `before` is a command that runs it. */
 export function startBench(args, before = []) {

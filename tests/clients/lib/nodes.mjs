@@ -1,5 +1,5 @@
 // Starts conformance servers that are nodes of one cluster.
-import { formed, until } from '../../cluster/lib/launcher.mjs';
+import { formed, until } from '../../lib/launcher.mjs';
 import { releases } from './deps.mjs';
 import { poll } from './poll.mjs';
 import { freePorts } from './ports.mjs';

@@ -4,7 +4,7 @@
 // another server: SERVER_CMD="node other/server.js".
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { Process } from '../../cluster/lib/launcher.mjs';
+import { Process } from '../../lib/launcher.mjs';
 import { poll, within } from './poll.mjs';
 import { freePorts } from './ports.mjs';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { releases } from '../../clients/lib/deps.mjs';
 import { violation } from './checker.mjs';
-import { patience_ms, until } from './launcher.mjs';
+import { patience_ms, until } from '../../lib/launcher.mjs';
 
 export const all_transports = [['polling', 'websocket'], ['websocket'], ['polling']];
 

@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   api, argumentsOf, comeBack, gate, goAway, heard, now, pause, roomsOf, runScene, sign, variables,
 } from '../../clients/backend/lib.mjs';
-import { until } from './launcher.mjs';
-import { endless_ms, slowness, waitFor } from './wait.mjs';
+import { until } from '../../lib/launcher.mjs';
+import { endless_ms, slowness, waitFor } from '../../lib/wait.mjs';
 
 const hosts = { a: '127.0.0.11', b: '127.0.0.12', c: '127.0.0.13', d: '127.0.0.14' };
 const defaults = { cluster_profile: 'fast', cluster_hold_time: endless_ms, cluster_join_time: endless_ms };

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
 import { pipeline } from 'node:stream';
-import { formed, get, sumIn } from './launcher.mjs';
-import { waitFor } from './wait.mjs';
+import { formed, get, sumIn } from '../../lib/launcher.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 
 /**
  * Passes connections to its `targets` in turn. Like Envoy, it accepts first, and closes without a byte if the target refuses or
  * does not answer in time. With `retry_ms`, it closes that long after a refusal, like HAProxy.
- * @param {import('./stage.mjs').Stage} stage
+ * @param {import('../../lib/stage.mjs').Stage} stage
  * @param {string} host
  * @param {{ host: string, port: number }[]} targets
  */
@@ -35,7 +35,7 @@ export async function startProxy(stage, host, targets) {
 /**
  * Two founders of `stage.program` get one joiner of `program` each. The two parts merge once the seed leads to both, and
  * further dials close no link.
- * @param {import('./stage.mjs').Stage} stage
+ * @param {import('../../lib/stage.mjs').Stage} stage
  * @param {string} program
  * @param {Record<string, string>} variables
  */

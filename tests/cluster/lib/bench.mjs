@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { event } from '../../clients/lib/server.mjs';
-import { patience_ms, waitFor } from './wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 
 const endpoint = (node, transport) => `127.0.0.1:${node.port}/socket.io/?EIO=4&transport=${transport}`;
 

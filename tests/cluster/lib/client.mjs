@@ -2,7 +2,7 @@
 import { releases } from '../../clients/lib/deps.mjs';
 import { ask } from '../../clients/lib/nodes.mjs';
 import { event } from '../../clients/lib/server.mjs';
-import { patience_ms, waitFor } from './wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 
 const room = 'all';
 

@@ -1,7 +1,7 @@
 // Starts and stops the nodes of one test or benchmark.
 import assert from 'node:assert/strict';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { formed, temporaryFolder } from './launcher.mjs';
+import { formed, temporaryFolder } from '../../lib/launcher.mjs';
 import { Node } from './node.mjs';
 
 export const secret = 'the secret that the nodes of this test share';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertDelivery, holesIn } from './checker.mjs';
-import { endless_ms, slowness, waitFor } from './wait.mjs';
+import { endless_ms, slowness, waitFor } from '../../lib/wait.mjs';
 
 const unreachable_ms = 30_000;
 

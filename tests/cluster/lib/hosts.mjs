@@ -1,9 +1,9 @@
 // A stage whose nodes are on several hosts. A host is a loopback address in the network namespace of the case.
 import assert from 'node:assert/strict';
 import { poll } from '../../clients/lib/poll.mjs';
-import { Fleet, get, patience_ms, seriesIn } from './launcher.mjs';
+import { Fleet, get, patience_ms, seriesIn } from '../../lib/launcher.mjs';
 import { runInNamespaces } from './namespaces.mjs';
-import { Stage, runOnStage, secret } from './stage.mjs';
+import { Stage, runOnStage, secret } from '../../lib/stage.mjs';
 
 export const shard_count = 256;
 export const fast = { GOSSAMER_CLUSTER_PROFILE: 'fast' };

@@ -4,7 +4,7 @@ import http from 'node:http';
 import { json } from 'node:stream/consumers';
 import { openClient, secrets, variables } from '../../clients/backend/lib.mjs';
 import { assertDelivery } from './checker.mjs';
-import { patience_ms, program, until } from './launcher.mjs';
+import { patience_ms, program, until } from '../../lib/launcher.mjs';
 import { Loops } from './loops.mjs';
 
 const writers_per_node = 3;

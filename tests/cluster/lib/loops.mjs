@@ -1,7 +1,7 @@
 // The traffic of the tests that roll a cluster in backend mode.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from './launcher.mjs';
+import { until } from '../../lib/launcher.mjs';
 
 const pace_ms = 20;
 

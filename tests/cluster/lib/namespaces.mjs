@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { Network, unshare, whyUnavailable } from './network.mjs';
-import { select } from './select.mjs';
-import { patience_ms } from './wait.mjs';
+import { select } from '../../lib/select.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 
 const children = new Set();
 

@@ -1,7 +1,7 @@
 // Faults of the network between nodes. They are made in a network namespace that belongs to one test, and end with it.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { waitFor } from './wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 
 // Debian does not put the sbin folders in the PATH of other users than root.
 const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { Process, get, seriesIn, spawnCommand } from './launcher.mjs';
-import { patience_ms, waitFor } from './wait.mjs';
+import { Process, get, seriesIn, spawnCommand } from '../../lib/launcher.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 
 // The nodes are detached, so they do not get the signals of the terminal. The exit of this process kills them.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));

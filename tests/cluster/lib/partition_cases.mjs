@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { argumentsOf, openClient, sign } from '../../clients/backend/lib.mjs';
 import { assertDelivery } from './checker.mjs';
 import { eventually, fast, seeDown, threeHosts, totalReaches } from './hosts.mjs';
-import { patience_ms, until } from './launcher.mjs';
+import { patience_ms, until } from '../../lib/launcher.mjs';
 import { errorsOf } from './ledger.mjs';
-import { endless_ms, slowness } from './wait.mjs';
+import { endless_ms, slowness } from '../../lib/wait.mjs';
 
 const quorumOf = (count) => ({ QUORUM: '1', GOSSAMER_CLUSTER_MEMBERS_MIN: count, GOSSAMER_CLUSTER_HOLD_TIME: endless_ms });
 const linesOf = (calls) => calls.map(({ line }) => line);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { sign, openClient, variables } from '../../clients/backend/lib.mjs';
 import { shard_count, threeHosts, total, totalReaches } from './hosts.mjs';
-import { patience_ms, program } from './launcher.mjs';
+import { patience_ms, program } from '../../lib/launcher.mjs';
 
 /** The last two of these nodes die together. */
 const lastTwoDie = (names, envOf) => async (hosts) => {

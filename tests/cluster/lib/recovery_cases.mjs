@@ -1,7 +1,7 @@
 // Cases of links.mjs about what a partition or a gap means for sessions.
 import assert from 'node:assert/strict';
 import { recovery_app as app } from './client.mjs';
-import { endless_ms, waitFor } from './wait.mjs';
+import { endless_ms, waitFor } from '../../lib/wait.mjs';
 
 // Sessions are kept for longer than any case takes, so only a gap can prevent their recovery.
 const env = { PROFILE: 'matrix', CLUSTER_PROFILE: 'fast', RECOVERY_MS: 3_600_000 };

@@ -1,7 +1,7 @@
 // The case of links.mjs about broadcasts to relayed clients.
 import assert from 'node:assert/strict';
 import { assertDelivery } from './checker.mjs';
-import { waitFor } from './wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 
 const relayed_clients = 12;
 

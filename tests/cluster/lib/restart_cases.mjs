@@ -1,10 +1,10 @@
 // Cases of copies.mjs: how long starts and stops wait for copies, and what a stop says if it loses the last ones.
 import assert from 'node:assert/strict';
 import { fast, placeOf, seeDown, total, totalReaches } from './hosts.mjs';
-import { isAlive } from './launcher.mjs';
+import { isAlive } from '../../lib/launcher.mjs';
 import { Loops } from './loops.mjs';
 import { emptiedAt } from './placement_cases.mjs';
-import { endless_ms, slowness } from './wait.mjs';
+import { endless_ms, slowness } from '../../lib/wait.mjs';
 
 const default_handover_ms = 10_000;
 const lossLine = /this stop loses the last copies of (\d+) .*, because no other member has taken them/;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { secret } from './cluster.mjs';
-import { waitFor } from './wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 
 /** Three nodes with a talker each, and more talkers whose connections cross the link between a and b. */
 async function startWithRelays({ cluster, traffic }) {

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker, isMainThread, parentPort, workerData } from 'node:worker_threads';
-import { get } from './launcher.mjs';
+import { get } from '../../lib/launcher.mjs';
 
 /** `rate` is per second. The returned function stops them, and gives the number of answers and the causes of the failures. */
 export async function startStrangers(port, rate) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { faultsOf } from './checker.mjs';
 import { Client } from './client.mjs';
-import { waitFor } from './wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 
 export class Traffic {
   clients = [];

@@ -3,7 +3,7 @@ import dgram from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { startShipped } from '../../clients/lib/shipped.mjs';
-import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { temporaryFolder } from '../../lib/launcher.mjs';
 import { victim } from './figures.mjs';
 import { ports } from './subjects.mjs';
 

@@ -1,8 +1,8 @@
 // The processes of a subject on one host.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { isAlive } from '../../cluster/lib/launcher.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { isAlive } from '../../lib/launcher.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { secret } from '../lib/boot.mjs';
 import { request } from '../lib/http.mjs';
 import { ports } from './subjects.mjs';

@@ -1,8 +1,8 @@
 // The networks and faults of fleet.mjs. A plan lasts equally long for all subjects, so that their counts can be compared.
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { temporaryFolder } from '../../lib/launcher.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { ports } from './subjects.mjs';
 
 async function runWithoutFault(trial, options) {

@@ -1,7 +1,7 @@
 // The set-ups that fleet.mjs compares.
 import { fileURLToPath } from 'node:url';
 import { files } from '../../clients/lib/shipped.mjs';
-import { program, sumIn } from '../../cluster/lib/launcher.mjs';
+import { program, sumIn } from '../../lib/launcher.mjs';
 import { router } from '../../node/cluster/hosts.mjs';
 import { secret } from '../lib/boot.mjs';
 import { tokenOf } from '../lib/client.mjs';

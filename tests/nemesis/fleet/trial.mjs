@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { accepts } from '../../clients/lib/nginx.mjs';
-import { Process } from '../../cluster/lib/launcher.mjs';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { Process } from '../../lib/launcher.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { Site, router } from '../../node/cluster/hosts.mjs';
 import { startRedis } from '../../node/workers/stage.mjs';
 import { slots, startBalancer } from './balancer.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { poll, within } from '../../clients/lib/poll.mjs';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { slots } from './balancer.mjs';
 import { Client } from './client.mjs';
 import { clientKinds, deliveriesOf, victim } from './figures.mjs';

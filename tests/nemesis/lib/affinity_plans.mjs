@@ -1,7 +1,7 @@
 // The scripted and the seeded plans for affinity. Each scripted fault lasts until the history shows its effect.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { timeoutsAt } from '../checker/timeouts.mjs';
 import { Random } from './random.mjs';
 import { allBut, allSlots, firstSlots, majority, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';

@@ -1,7 +1,7 @@
 // A trial whose slots run games_app.cjs, a Node application with rules of affinity.
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { strandedPlayers, unsettledKeys, untoldLosers } from '../checker/affinity.mjs';
 import { AffinityWorkload } from './affinity_workload.mjs';
 import { request } from './http.mjs';

@@ -1,6 +1,6 @@
 // The players that use games_app.cjs while the faults happen.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { Player } from './player.mjs';
 
 const socketEntrances = ['query', 'auth', 'event'];

@@ -3,8 +3,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { within } from '../../clients/lib/server.mjs';
-import { Process, sumIn } from '../../cluster/lib/launcher.mjs';
-import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { Process, sumIn } from '../../lib/launcher.mjs';
+import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
 import { request } from './http.mjs';
 
 export const secret = 'the-secret-of-the-tokens-the-api-and-the-cluster';

@@ -1,6 +1,6 @@
 // Plans for entities with copies. Their rounds have so few faults that the checker excuses nothing.
 import assert from 'node:assert/strict';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { allKeys, timerMax_ms } from './workload.mjs';
 

@@ -1,6 +1,6 @@
 // The database of a trial with a store. `disturb` begins a fault, and returns the function that ends it.
 import path from 'node:path';
-import { Process } from '../../cluster/lib/launcher.mjs';
+import { Process } from '../../lib/launcher.mjs';
 import { startPostgres } from '../../store/lib/postgres.mjs';
 import { launchPgBouncer, poolerTls } from '../../store/lib/proxies.mjs';
 import { createCertificate } from '../../store/lib/tools.mjs';

@@ -1,6 +1,6 @@
 // An official client of one node of tests/cluster/documents, which writes its calls into the history.
 import { releases } from '../../clients/lib/deps.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 
 export class Editor {
   constructor(history, boot, app) {

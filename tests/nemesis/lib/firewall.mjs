@@ -1,7 +1,7 @@
 // Faults of the network that overlap: each adds its rules, and takes only these away again.
 import { execFileSync } from 'node:child_process';
 import { Network } from '../../cluster/lib/network.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 
 const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
 const run = (program, args, input) => execFileSync(program, args, { env, input, timeout: patience_ms });

@@ -1,7 +1,7 @@
 // Plans for rooms with history. Their rounds have so few faults that the checker excuses nothing.
 import assert from 'node:assert/strict';
 import { poll } from '../../clients/lib/poll.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { allBut, allSlots } from './slots.mjs';
 

@@ -1,6 +1,6 @@
 import http from 'node:http';
 import { text } from 'node:stream/consumers';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 
 /** One request on loopback. Returns { status, body, socket }, where the status is 0 if no whole response came. */
 export function request(port, path, { body, ...options } = {}) {

@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Process, isAlive } from '../../cluster/lib/launcher.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { Process, isAlive } from '../../lib/launcher.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { Boot, Node, descriptorsOf, environmentOf, numberOf, pingTimeout_ms } from './boot.mjs';
 import { request } from './http.mjs';
 import { testTimeOf } from './player.mjs';

@@ -1,6 +1,6 @@
 // A client of games_app.cjs, which writes its plays and connections into the history. A play appends one line to a game.
 import { releases } from '../../clients/lib/deps.mjs';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { timeoutsAt } from '../checker/timeouts.mjs';
 import { urlOf } from './client.mjs';
 import { request } from './http.mjs';

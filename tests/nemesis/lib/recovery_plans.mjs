@@ -1,7 +1,7 @@
 // Plans in which clients must recover. They know their situation exactly, so they demand more than the checker can.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { allBut, allSlots, firstSlots } from './slots.mjs';
 import { rooms } from './workload.mjs';

@@ -1,5 +1,5 @@
 // A backend that publishes to rooms with history and reads their logs. It writes its publishes into the trial's history.
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { entriesMax, secret } from './boot.mjs';
 import { request } from './http.mjs';
 

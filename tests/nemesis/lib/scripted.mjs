@@ -1,7 +1,7 @@
 // Plans that each aim at one situation. The checker judges them by the same rules as the seeded plans.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { allBut } from './slots.mjs';
 import { allKeys, keys, rooms } from './workload.mjs';

@@ -1,6 +1,6 @@
 // Plans for clusters with a store. Each round's first fault begins amid a burst of calls.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
 import { perform } from './seeded.mjs';

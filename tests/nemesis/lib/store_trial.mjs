@@ -1,5 +1,5 @@
 // A trial whose nodes have the option `store`. Each slot runs a backend and a documents' server, and all share one database.
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { divergedLogs, laggingReaders, leaks, lostRevocations, staleCopies, wrongDocuments } from '../checker/store.mjs';
 import { databases } from './databases.mjs';
 import { RoomLogs } from './room_logs.mjs';

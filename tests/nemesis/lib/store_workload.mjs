@@ -1,6 +1,6 @@
 // The load of a trial with a store: publishes, replacements, reads, changes of documents, and revocations.
 import { releases } from '../../clients/lib/deps.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 import { tokenOf, urlOf } from './client.mjs';
 import { post } from './room_logs.mjs';
 import { Workload, allKeys, keys, timerMax_ms } from './workload.mjs';

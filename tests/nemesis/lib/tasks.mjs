@@ -1,5 +1,5 @@
 // The load on the side channel. A client's application changes its rooms, and hands the emit to the application of another slot.
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 
 const ackTimeout_ms = 5000 * slowness;
 

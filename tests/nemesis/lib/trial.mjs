@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { poll } from '../../clients/lib/poll.mjs';
-import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
 import { lostChanges, miscountedChanges } from '../checker/copied_entities.mjs';
 import { losses } from '../checker/delivery.mjs';
 import { staleCopies, uncountedCalls } from '../checker/entities.mjs';

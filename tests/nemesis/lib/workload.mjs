@@ -1,6 +1,6 @@
 // The clients, API calls and edits that run while the faults happen.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { Caller } from './caller.mjs';
 import { Client } from './client.mjs';
 import { Editor } from './editor.mjs';

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { closeGuestLater } from '../../../gateway/npm_package/lib/affinity/sockets/guests.cjs';
 import { flushWarnings } from '../../../gateway/npm_package/lib/base/warnings.cjs';
 import { poll } from '../../clients/lib/poll.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { each, fillQueues, polling, range } from '../cluster/lib.mjs';
 import {
   alone, claim, costlyLayouts, disconnected, keyAt, keysOf, metricBecomes, newKey, next, recorded, release,

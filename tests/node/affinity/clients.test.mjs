@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { Emitter } from '@socket.io/redis-emitter';
 import { createClient } from 'redis';
 import { oldReleases } from '../../clients/lib/deps.mjs';
-import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { temporaryFolder } from '../../lib/launcher.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { barrier, each, polling, range, staged, websocket } from '../cluster/lib.mjs';
 import { Arena, alone, atGate, disconnected, keyAt, newKey, next, recorded, sharing } from './lib.mjs';
 

@@ -6,7 +6,7 @@ import net from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { after, describe, it } from 'node:test';
 import tls from 'node:tls';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { NodeStage, each, fileAt } from '../cluster/lib.mjs';
 import { Arena, alone, holds, keyAt, newKey, next, recorded, sharing } from './lib.mjs';

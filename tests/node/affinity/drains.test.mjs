@@ -8,8 +8,8 @@ import { describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { get } from '../../cluster/lib/launcher.mjs';
-import { endless_ms, patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { get } from '../../lib/launcher.mjs';
+import { endless_ms, patience_ms, waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { barrier, each, polling, range } from '../cluster/lib.mjs';
 import {

@@ -1,7 +1,7 @@
 // Neither a client's packets nor an exception in the package's code for that client can harm the other clients.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { fileAt, polling } from '../cluster/lib.mjs';
 import { atGate, disconnected, keyAt, newKey, sharing } from './lib.mjs';
 

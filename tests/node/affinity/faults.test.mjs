@@ -1,7 +1,7 @@
 // A worker that is blocked or dead delays only its own keys, and a slow or flooding client harms only itself.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { assertBroadcasts, each, range } from '../cluster/lib.mjs';
 import { childrenOf } from '../project.mjs';
 import {

@@ -1,7 +1,7 @@
 // Each kind of rule leads to one holder, and the application can claim and release keys.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { each, idsOf, range } from '../cluster/lib.mjs';
 import { alone, atGate, claim, holds, keyAt, keysOf, newKey, next, recorded, release, sharing, transports } from './lib.mjs';
 

@@ -10,9 +10,9 @@ import msgpack from 'socket.io-msgpack-parser';
 import { poll, within } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { isAlive, program, sumIn, temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { secret } from '../../cluster/lib/stage.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { isAlive, program, sumIn, temporaryFolder } from '../../lib/launcher.mjs';
+import { secret } from '../../lib/stage.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { Client, NodeStage, each, fileAt, linked, polling, range, staged, websocket } from '../cluster/lib.mjs';
 import { folderVariables } from '../workers/stage.mjs';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { barrier, each, fileAt, range } from '../cluster/lib.mjs';
 import { alone, atGate, claim, disconnected, handOver, holds, keyAt, keysOf, newKey, next, recorded, sharing } from './lib.mjs';
 

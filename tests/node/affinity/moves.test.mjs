@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { oldReleases } from '../../clients/lib/deps.mjs';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { assertBroadcasts, assertRequests, barrier, each, idsOf, polling, range, websocket } from '../cluster/lib.mjs';
 import {
   costlyLayouts, disconnected, keyAt, layouts, metricBecomes, next, recorded, release, sharing, transports,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { each } from '../cluster/lib.mjs';
 import {
   claim, handOver, keyAt, layouts, metricBecomes, metricOf, nameOf, newKey, release, sharing, startTrace,

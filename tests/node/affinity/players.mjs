@@ -1,7 +1,7 @@
 // Clients that play without a pause while their workers are replaced.
 import assert from 'node:assert/strict';
 import { Loops } from '../../cluster/lib/loops.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { newKey, transports } from './lib.mjs';
 
 /** Starts a game for each place of a key, with a player on each transport. `finish` checks that no confirmed move is lost. */

@@ -1,7 +1,7 @@
 // Live games survive `pm2 reload` and `pm2 stop`.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { endless_ms, patience_ms, slowness } from '../../cluster/lib/wait.mjs';
+import { endless_ms, patience_ms, slowness } from '../../lib/wait.mjs';
 import { ended, linked, staged } from '../cluster/lib.mjs';
 import { startPm2 } from '../workers/pm2.mjs';
 import { Arena, holds, keyAt, reconnecting, release, rules, script } from './lib.mjs';

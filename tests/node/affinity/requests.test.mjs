@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import zlib from 'node:zlib';
 import { WebSocket } from 'ws';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { each, range } from '../cluster/lib.mjs';
 import { answerTo, claim, costlyLayouts, keyAt, layouts, newKey, next, recorded, sharing, stalled, transports } from './lib.mjs';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { get } from '../../cluster/lib/launcher.mjs';
-import { endless_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { get } from '../../lib/launcher.mjs';
+import { endless_ms, waitFor } from '../../lib/wait.mjs';
 import { barrier, each, linked, range, staged, websocket } from '../cluster/lib.mjs';
 import { childrenOf } from '../project.mjs';
 import {

@@ -5,7 +5,7 @@ import http from 'node:http';
 import { describe, it } from 'node:test';
 import { attach } from '../../../gateway/npm_package/index.cjs';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 import { each, polling, range, staged } from '../cluster/lib.mjs';
 import { Server, serve } from '../harness.mjs';
 import { makeProject } from '../project.mjs';

@@ -1,7 +1,7 @@
 // Members that are silent until they count as down: dead hosts, conflicts and minorities.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { each } from '../cluster/lib.mjs';
 import {
   alone, claim, disconnected, keyAt, keysOf, layouts, metricBecomes, nameOf, newKey, recorded, startTrace, transports,

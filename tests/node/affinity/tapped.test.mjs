@@ -1,7 +1,7 @@
 // A session is tapped if the application watches its output. Its packets then wait for drains, which a move must not lose.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { assertBroadcasts, each, range } from '../cluster/lib.mjs';
 import { costlyLayouts, keyAt, recorded, sharing, transports } from './lib.mjs';
 

@@ -1,5 +1,5 @@
 // Workers of app.cjs with the additions of tasks.cjs, each of which has one role.
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { Client, each, websocket } from './lib.mjs';
 
 export class Crew {

@@ -6,7 +6,7 @@ import { createClient } from 'redis';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
 import { Loops } from '../../cluster/lib/loops.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { Deployment, close, comeBack, create, equip, goAway, recovery, serve } from './deployment.mjs';
 import { assertNoGaps, each, fileAt, isControl, itOnGossamer, range, staged, websocket } from './lib.mjs';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { unique } from '../../clients/lib/server.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { adapterFilters, connectionFilters, instanceFilters, prototypeFilters } from '../filters.cjs';
 import { NodeStage, assertNoGaps, barrier, each, fileAt, idsOf, isControl, itOnGossamer, polling, websocket } from './lib.mjs';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { within } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { get } from '../../cluster/lib/launcher.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { get } from '../../lib/launcher.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { assertBroadcasts, assertNoGaps, each, ended, linked, range, staged, websocket } from './lib.mjs';
 
 const restart = { cause: 'restart', node: '', affectsClients: false };

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { poll } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { metric } from '../../cluster/lib/launcher.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { metric } from '../../lib/launcher.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { each, range, staged } from './lib.mjs';
 
 const event_bytes = 64 << 10;

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import http from 'node:http';
 import net from 'node:net';
-import { runToExit, temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { secret } from '../../cluster/lib/stage.mjs';
+import { runToExit, temporaryFolder } from '../../lib/launcher.mjs';
+import { secret } from '../../lib/stage.mjs';
 import { each, range } from '../workers/application.mjs';
 import { folderVariables } from '../workers/stage.mjs';
 import { fileAt } from './lib.mjs';

@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 import { within } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { childrenOf } from '../project.mjs';
 import {
   Deployment, clusterVariables, comeBack, concurrently, create, dataOf, equip, goAway, recovery, serve, sharedRecovery, united,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { childrenOf } from '../project.mjs';
 import { socketIoPackage } from '../variant.cjs';
 import { Deployment, clusterVariables, concurrently, create, serverCount } from './deployment.mjs';

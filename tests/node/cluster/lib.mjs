@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { unique } from '../../clients/lib/server.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 import { each, range } from '../workers/application.mjs';
 
 export { isControl, itOnGossamer } from '../project.mjs';

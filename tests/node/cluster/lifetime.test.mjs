@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
 import { childrenOf } from '../project.mjs';
 import {
   Deployment, blank, childless, close, clusterVariables, comeBack, concurrently, create, dataOf, equip, recovery, serve,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { each, ended, fillQueues, itOnGossamer, range, staged, websocket } from './lib.mjs';
 
 /** Sends events whose acks stay open for longer than any test. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { Deployment, clusterVariables, comeBack, concurrently, equip, goAway, recovery, serve } from './deployment.mjs';
 import { barrier, each, range, staged } from './lib.mjs';
 

@@ -8,9 +8,9 @@ import fs from 'node:fs';
 import { variables as backendVariables } from '../../clients/backend/lib.mjs';
 import { within } from '../../clients/lib/poll.mjs';
 import { mergeBehindBalancer, startProxy } from '../../cluster/lib/balanced_seed.mjs';
-import { get, program } from '../../cluster/lib/launcher.mjs';
+import { get, program } from '../../lib/launcher.mjs';
 import { runInNamespaces } from '../../cluster/lib/namespaces.mjs';
-import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../lib/wait.mjs';
 import { Site, router } from './hosts.mjs';
 import { assertBroadcasts, assertNoGaps, assertRequests, each, ended, linked, range, staged } from './lib.mjs';
 

@@ -7,9 +7,9 @@ import { describe, it } from 'node:test';
 import { io as connect } from 'socket.io-client';
 import msgpackParser from 'socket.io-msgpack-parser';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { metric, program, sumIn } from '../../cluster/lib/launcher.mjs';
+import { metric, program, sumIn } from '../../lib/launcher.mjs';
 import { Loops } from '../../cluster/lib/loops.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { Deployment, close, comeBack, equip, goAway, recovery } from './deployment.mjs';
 import { barrier, each, staged, websocket } from './lib.mjs';
 

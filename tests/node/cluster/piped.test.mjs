@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { readProc } from '../project.mjs';
 import { barrier, each, ended, isControl, itOnGossamer, range, staged } from './lib.mjs';

@@ -1,7 +1,7 @@
 // A proxy repeats a poll whose connection closes without a response. The session must not go on without that response.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { each, range, staged } from './lib.mjs';
 
 /** Makes a request at one worker, and returns the status and the packets. */

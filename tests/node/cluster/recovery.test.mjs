@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { test } from 'node:test';
 import { Loops } from '../../cluster/lib/loops.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { assertNoGaps, barrier, each, isControl, itOnGossamer, linked, polling, range, staged, websocket } from './lib.mjs';
 import { stickyPortOf } from '../workers/plain.cjs';
 

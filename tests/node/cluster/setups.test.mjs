@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { secret } from '../../cluster/lib/stage.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { secret } from '../../lib/stage.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { assertBroadcasts, assertRequests, barrier, each, idsOf, itOnGossamer, linked, staged } from './lib.mjs';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { after, before, describe, it } from 'node:test';
 import { within } from '../../clients/lib/poll.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 import { Crew } from './crew.mjs';
 import { NodeStage, assertNoGaps, each, range } from './lib.mjs';
 

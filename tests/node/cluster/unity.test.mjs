@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { createClient } from 'redis';
 import { within } from '../../clients/lib/poll.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
 import { childrenOf } from '../project.mjs';
 import { Deployment, close, concurrently, create, recovery, serverCount, united } from './deployment.mjs';
 import { assertBroadcasts, barrier, each, idsOf, isControl, itOnGossamer, polling, range, staged, websocket } from './lib.mjs';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { formed, metric, runToExit } from '../../cluster/lib/launcher.mjs';
-import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { formed, metric, runToExit } from '../../lib/launcher.mjs';
+import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
 import {
   NodeStage, assertBroadcasts, assertNoGaps, assertRequests, barrier, each, fileAt, idsOf, isControl, itOnGossamer, linked, range,
   websocket,

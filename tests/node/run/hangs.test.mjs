@@ -1,7 +1,7 @@
 // Workers that hang, with the real limits of time.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isAlive } from '../../cluster/lib/launcher.mjs';
+import { isAlive } from '../../lib/launcher.mjs';
 import { Site, allEnded, descendantsOf } from './lib.mjs';
 
 describe('a worker that hangs', { concurrency: true }, () => {

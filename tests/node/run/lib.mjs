@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { io } from 'socket.io-client';
-import { Process, isAlive, patience_ms, program, temporaryFolder, until } from '../../cluster/lib/launcher.mjs';
+import { Process, isAlive, patience_ms, program, temporaryFolder, until } from '../../lib/launcher.mjs';
 import { childrenOf, fromRoot, makeProject, urlOf } from '../project.mjs';
 
 const cli = fromRoot('gateway/npm_package/cli.cjs');

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { get, isAlive, temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { get, isAlive, temporaryFolder } from '../../lib/launcher.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { fromRoot, makeProject } from '../project.mjs';
 import { Site, allEnded, ask, rules, source } from './lib.mjs';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { it } from 'node:test';
 import { usableCores } from '../../../gateway/npm_package/lib/run/cores.cjs';
-import { get } from '../../cluster/lib/launcher.mjs';
+import { get } from '../../lib/launcher.mjs';
 import { Site, allEnded, ask, exitCodeOf, rules, source } from './lib.mjs';
 
 it('runs an ES module on all cores as one server, with flags and arguments', async (t) => {

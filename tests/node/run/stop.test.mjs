@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { it } from 'node:test';
-import { isAlive, until } from '../../cluster/lib/launcher.mjs';
+import { isAlive, until } from '../../lib/launcher.mjs';
 import { childrenOf } from '../project.mjs';
 import { Site, allEnded, ask, descendantsOf, exitCodeOf, rules, source } from './lib.mjs';
 

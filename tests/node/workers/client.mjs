@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import net from 'node:net';
 import { io as connect } from 'socket.io-client';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 
 export const websocket = { transports: ['websocket'] };
 export const polling = { transports: ['polling'] };

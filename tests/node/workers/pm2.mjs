@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 import { fromRoot } from '../project.mjs';
 import { preload } from './stage.mjs';
 

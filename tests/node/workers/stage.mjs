@@ -1,8 +1,8 @@
 // Starts the Node applications of a case, and ends them after it.
 import path from 'node:path';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { Process, isAlive, program, temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { Stage } from '../../cluster/lib/stage.mjs';
+import { Process, isAlive, program, temporaryFolder } from '../../lib/launcher.mjs';
+import { Stage } from '../../lib/stage.mjs';
 import { fromRoot, isControl } from '../project.mjs';
 import { Application, linked } from './application.mjs';
 

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import v8 from 'node:v8';
 import { within } from '../../clients/lib/poll.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { isControl } from '../variant.cjs';
 
 export class Worker {

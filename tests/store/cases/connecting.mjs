@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { variables } from '../../clients/backend/lib.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { Process } from '../../cluster/lib/launcher.mjs';
+import { Process } from '../../lib/launcher.mjs';
 import {
   entry, key, optionsFor, publish, publishMany, range, read, room, startNode, succeedsSoon,
 } from '../lib/calls.mjs';

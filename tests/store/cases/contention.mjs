@@ -1,7 +1,7 @@
 // A PostgreSQL that the nodes share with other programs: their locks, their pooler, and too few connections.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import {
   ban, call, entry, failsInTime, hears, key, publish, range, read, reader, room, startNode, startNodes, succeeds, succeedsSoon,
 } from '../lib/calls.mjs';

@@ -1,7 +1,7 @@
 // PostgreSQL servers that stop being the primary, and commits that are not as durable as they seem.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import {
   ask, ban, call, entry, failsInTime, hears, isRepeat, key, optionsFor, publish, reaches, read, reader, room, startDocuments,
   startNode, startNodes, succeedsSoon, valuesOf, visitor,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { variables } from '../../clients/backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
-import { Fleet } from '../../cluster/lib/launcher.mjs';
+import { Fleet } from '../../lib/launcher.mjs';
 import {
   accessOf, ask, ban, bar, call, entry, failsInTime, hears, key, killAll, optionsFor, publish, range, read, reader, refusal,
   refusesToStart, replace, resets, room, said, startDocuments, startNode, startNodes, stopAll, succeeds, succeedsSoon, visitor,

@@ -1,7 +1,7 @@
 // Sizes and ages by room, and the deletion of rows.
 import assert from 'node:assert/strict';
 import { until } from '../../clients/lib/server.mjs';
-import { until as eventually } from '../../cluster/lib/launcher.mjs';
+import { until as eventually } from '../../lib/launcher.mjs';
 import {
   call, entry, hears, optionsFor, publish, publishMany, range, read, reader, refusal, refusesToStart, room, startNode, stopAll,
   succeeds, unlimited,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { until } from '../../clients/lib/server.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import {
   accessOf, ask, hears, publish, reader, room, startChats, startDocuments, startNode, stopAll, succeeds, unlimited, visitor,
 } from '../lib/calls.mjs';

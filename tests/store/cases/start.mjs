@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { unique } from '../../clients/lib/server.mjs';
-import { get } from '../../cluster/lib/launcher.mjs';
+import { get } from '../../lib/launcher.mjs';
 import {
   entry, failsInTime, key, killAll, optionsFor, publish, read, refusesToStart, room, startNode, stopAll, succeedsSoon,
 } from '../lib/calls.mjs';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { api, argumentsOf, now, ownConnection, sign, variables } from '../../clients/backend/lib.mjs';
 import { event, patience_ms, unique, until } from '../../clients/lib/server.mjs';
-import { slowness } from '../../cluster/lib/wait.mjs';
+import { slowness } from '../../lib/wait.mjs';
 
 export const room = 'chat:1';
 export const range = (count) => [...Array(count).keys()];

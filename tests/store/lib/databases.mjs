@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { event, unique } from '../../clients/lib/server.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { startPostgres } from './postgres.mjs';
 import { run, tool, toolEnvironment } from './tools.mjs';
 

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { isAlive, Process, until } from '../../cluster/lib/launcher.mjs';
+import { isAlive, Process, until } from '../../lib/launcher.mjs';
 import { run, serverAccount, tool, toolEnvironment } from './tools.mjs';
 
 const running = new Set();

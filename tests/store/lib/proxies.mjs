@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { Process } from '../../cluster/lib/launcher.mjs';
+import { Process } from '../../lib/launcher.mjs';
 import { serverAccount, tool, toolEnvironment } from './tools.mjs';
 
 export class Relay {

@@ -2,8 +2,8 @@
 import { inspect, parseArgs } from 'node:util';
 import { runScene } from '../../clients/backend/lib.mjs';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms } from '../../cluster/lib/launcher.mjs';
-import { select } from '../../cluster/lib/select.mjs';
+import { patience_ms } from '../../lib/launcher.mjs';
+import { select } from '../../lib/select.mjs';
 import { createDatabase } from './databases.mjs';
 
 const cases = {};

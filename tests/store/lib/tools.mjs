@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
-import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { temporaryFolder } from '../../lib/launcher.mjs';
+import { patience_ms } from '../../lib/wait.mjs';
 
 const dataHome = process.env.XDG_DATA_HOME || `${os.homedir()}/.local/share`;
 const roots = [`${dataHome}/gossamer/databases`, '/opt/gossamer-test-databases', ''];

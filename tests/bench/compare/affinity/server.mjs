@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { freePorts } from '../../../clients/lib/ports.mjs';
-import { formed, get, isAlive, temporaryFolder, until } from '../../../cluster/lib/launcher.mjs';
+import { formed, get, isAlive, temporaryFolder, until } from '../../../lib/launcher.mjs';
 import { launch } from '../../lib/launch.mjs';
 import { withDescendants } from '../../lib/processes.mjs';
 

@@ -1,6 +1,6 @@
 // One run of the generator against a running server, and the check that its sockets took the path that is to be measured.
 import assert from 'node:assert/strict';
-import { isAlive } from '../../../cluster/lib/launcher.mjs';
+import { isAlive } from '../../../lib/launcher.mjs';
 import { sum } from '../../lib/figures.mjs';
 import { argumentsOf, flawsOf, generate } from '../trial.mjs';
 

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 import { releases } from '../../../clients/lib/deps.mjs';
 import { freePorts } from '../../../clients/lib/ports.mjs';
-import { formed } from '../../../cluster/lib/launcher.mjs';
+import { formed } from '../../../lib/launcher.mjs';
 
 const workerCount = 3;
 const warmUpCount = 1000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { releases } from '../../../clients/lib/deps.mjs';
-import { until } from '../../../cluster/lib/launcher.mjs';
+import { until } from '../../../lib/launcher.mjs';
 
 const resident_count = 96;
 const timeout_ms = 20_000;

@@ -4,7 +4,7 @@
 // processes with `run(command, env)`, the application last, and return the ports for clients.
 import path from 'node:path';
 import { freePorts } from '../../../clients/lib/ports.mjs';
-import { formed } from '../../../cluster/lib/launcher.mjs';
+import { formed } from '../../../lib/launcher.mjs';
 import { root } from '../../lib/options.mjs';
 import { alone, outputOf, prepareUws, startRedis, wsVersion } from '../servers.mjs';
 

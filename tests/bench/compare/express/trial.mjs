@@ -1,7 +1,7 @@
 // One run: a fresh server under one workload.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isAlive, until } from '../../../cluster/lib/launcher.mjs';
+import { isAlive, until } from '../../../lib/launcher.mjs';
 import { sum } from '../../lib/figures.mjs';
 import { launch } from '../../lib/launch.mjs';
 import { childrenOf, memoryBytes, threadMicroseconds, withDescendants } from '../../lib/processes.mjs';

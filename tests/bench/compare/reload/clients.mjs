@@ -1,6 +1,6 @@
 // Official clients that record their events and their disconnections.
 import { releases } from '../../../clients/lib/deps.mjs';
-import { until } from '../../../cluster/lib/launcher.mjs';
+import { until } from '../../../lib/launcher.mjs';
 
 const batch_count = 200;
 

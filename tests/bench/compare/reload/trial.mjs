@@ -1,7 +1,7 @@
 // One run: it starts a server, connects the clients, and measures a period without a reload and a period with one.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../clients/lib/ports.mjs';
-import { get, isAlive, patience_ms, until } from '../../../cluster/lib/launcher.mjs';
+import { get, isAlive, patience_ms, until } from '../../../lib/launcher.mjs';
 import { median, sum } from '../../lib/figures.mjs';
 import { launch } from '../../lib/launch.mjs';
 import { childrenOf, coarseCpuMicroseconds, withDescendants } from '../../lib/processes.mjs';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, describe as suite, it } from 'node:test';
-import { program } from '../../../cluster/lib/launcher.mjs';
+import { program } from '../../../lib/launcher.mjs';
 import { release } from '../../variant.cjs';
 import { Comparison } from './compare.mjs';
 import { stateless } from './families.mjs';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { poll, within } from '../../../clients/lib/poll.mjs';
 import { freePorts } from '../../../clients/lib/ports.mjs';
-import { program } from '../../../cluster/lib/launcher.mjs';
-import { slowness } from '../../../cluster/lib/wait.mjs';
+import { program } from '../../../lib/launcher.mjs';
+import { slowness } from '../../../lib/wait.mjs';
 import { each, range } from '../../workers/application.mjs';
 import { NodeStage, register } from '../../workers/stage.mjs';
 

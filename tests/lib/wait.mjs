@@ -1,5 +1,5 @@
 // Waits for states that take long to reach, or that cost a request to look at.
-import { poll } from '../../clients/lib/poll.mjs';
+import { poll } from '../clients/lib/poll.mjs';
 
 export const slowness = Number(process.env.TEST_SLOWNESS ?? 1);
 

@@ -1,8 +1,8 @@
 // What a case of handover.mjs or documents.mjs has started, and its end.
 import fs from 'node:fs';
 import { parseArgs } from 'node:util';
-import { freePorts } from '../../clients/lib/ports.mjs';
-import { within } from '../../clients/lib/server.mjs';
+import { freePorts } from '../clients/lib/ports.mjs';
+import { within } from '../clients/lib/server.mjs';
 import { Fleet, Process, formed, patience_ms, temporaryFolder } from './launcher.mjs';
 import { select } from './select.mjs';
 

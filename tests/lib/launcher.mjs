@@ -7,8 +7,8 @@ import http from 'node:http';
 import os from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { poll, within } from '../../clients/lib/poll.mjs';
-import { freePorts } from '../../clients/lib/ports.mjs';
+import { poll, within } from '../clients/lib/poll.mjs';
+import { freePorts } from '../clients/lib/ports.mjs';
 import { slowness } from './wait.mjs';
 
 export const patience_ms = 120_000 * slowness;
