@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { api, heard, scene } from '../clients/backend/lib.mjs';
+import { api, heard, scene } from '../backend/lib.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
 import { launch } from './browser.mjs';
 

@@ -8,8 +8,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, resolveConfig, transformWithEsbuild } from 'vite';
-import { api, sharedScene } from '../clients/backend/lib.mjs';
-import { becomes, publish, token } from '../clients/backend/module_lib.mjs';
+import { api, sharedScene } from '../backend/lib.mjs';
+import { becomes, publish, token } from '../backend/module_lib.mjs';
 import { launch } from './browser.mjs';
 
 // Only in React's build for development does StrictMode mount twice.

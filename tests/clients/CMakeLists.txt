@@ -3,9 +3,7 @@ set(server SERVER_BIN=$<TARGET_FILE:conformance>)
 
 # These try each feature once. The others are in the tier extended.
 set(default_suites engine_io_v4 socket_io_v5 socket_io_v5_of_nodes golden_table clients msgpack compression old_clients recovery
-  proxies relays contract chat chat_store client_files express admission admin_ui
-  backend_admission backend_api backend_history backend_hooks
-  backend_issuers backend_module backend_notices backend_presence backend_recovery backend_trace backend_whispers)
+  proxies relays contract chat chat_store client_files express admission admin_ui)
 
 # gossamer_client_test(NAME FILE environment...)
 function(gossamer_client_test name file)
@@ -76,16 +74,3 @@ gossamer_client_test(relayed_values relayed_values ${program} ${server})
 gossamer_client_test(session_balancers session_balancers ${program} ${server})
 gossamer_suite(clients_python_backend COMMAND /usr/bin/python3 -B python_backend_test.py -k{filter}
   ENVIRONMENT ${program} LABEL conformance TIER extended COST 10)
-foreach(name admission admission_cases api bursts client_limits history hooks issuers logs module module_pages notices presence recovery tokens
-    trace whispers)
-  gossamer_client_test(backend_${name} backend/${name} ${program})
-  gossamer_threads(clients_backend_${name})
-endforeach()
-set_tests_properties(clients_backend_presence PROPERTIES PROCESSORS 2)
-foreach(name access clocks drain fairness python_guide revocation room_revocation scale)
-  gossamer_suite(clients_backend_${name} COMMAND ${node_test} backend/${name}.test.mjs ENVIRONMENT ${program}
-    TIER extended PROCESSORS 2 COST 50)
-  gossamer_threads(clients_backend_${name})
-endforeach()
-gossamer_long(backend_revocation PART clients COMMAND ${node_test} backend/revocation.test.mjs ENVIRONMENT ${program} ALL_ROLLS=1)
-gossamer_long(backend_outage PART clients COMMAND ${node_test} backend/hooks.test.mjs ENVIRONMENT ${program} OUTAGE_SECONDS=60)

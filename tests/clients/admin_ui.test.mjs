@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { describe } from 'node:test';
 import { formed } from '../lib/launcher.mjs';
-import { api, argumentsOf, heard, now, pause, roomsOf, scene, sign } from './backend/lib.mjs';
+import { api, argumentsOf, heard, now, pause, roomsOf, scene, sign } from '../backend/lib.mjs';
 import { oldReleases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
 import { event, startServer, until } from './lib/server.mjs';

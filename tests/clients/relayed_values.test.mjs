@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { inspect } from 'node:util';
 import msgpackParser from 'socket.io-msgpack-parser';
-import { api, sharedScene } from './backend/lib.mjs';
+import { api, sharedScene } from '../backend/lib.mjs';
 import { oldReleases, releases } from './lib/deps.mjs';
 import { samples } from './lib/json_samples.mjs';
 import { ask, startNodes } from './lib/nodes.mjs';

@@ -61,7 +61,7 @@ if(TARGET documents)
     COMMAND node documents.mjs --documents 300
     ENVIRONMENT ${documents} ${several_nodes})
   gossamer_threads(cluster_documents cluster_documents_extended)
-  gossamer_suite(cluster_trace COMMAND ${node_test} ../clients/backend/trace_faults.test.mjs
+  gossamer_suite(cluster_trace COMMAND ${node_test} ../backend/trace_faults.test.mjs
     ENVIRONMENT ${documents} TIER extended ${several_nodes})
   gossamer_threads(cluster_trace)
   gossamer_long(documents PART moves COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})

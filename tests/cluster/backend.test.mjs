@@ -5,7 +5,7 @@
 // Each kind of traffic waits for its answer before it goes on, so a slow build gets less load and no backlog.
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { api, argumentsOf, heard, scene, sign, variables } from '../clients/backend/lib.mjs';
+import { api, argumentsOf, heard, scene, sign, variables } from '../backend/lib.mjs';
 import { all_transports } from './lib/audience.mjs';
 import { assertDelivery } from './lib/checker.mjs';
 import { patience_ms, until } from '../lib/launcher.mjs';

@@ -5,7 +5,7 @@
 // `--scale` divides the clients of `shared_events`, and the bytes that they may take, by N.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api, argumentsOf, openClient, pause, sign, variables } from '../clients/backend/lib.mjs';
+import { api, argumentsOf, openClient, pause, sign, variables } from '../backend/lib.mjs';
 import { assertDelivery } from './lib/checker.mjs';
 import { isAlive, metric, nameOf, patience_ms, program, until } from '../lib/launcher.mjs';
 import { runCases } from '../lib/stage.mjs';

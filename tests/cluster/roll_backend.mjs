@@ -12,7 +12,7 @@ import http from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual, promisify } from 'node:util';
-import { argumentsOf, comeBack, openClient, secrets, sign, variables } from '../clients/backend/lib.mjs';
+import { argumentsOf, comeBack, openClient, secrets, sign, variables } from '../backend/lib.mjs';
 import { request } from '../compat/requests.mjs';
 import { mergeBehindBalancer } from './lib/balanced_seed.mjs';
 import { assertDelivery } from './lib/checker.mjs';

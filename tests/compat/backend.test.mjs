@@ -5,7 +5,7 @@ import { createHmac } from 'node:crypto';
 import fs from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { now, scene, sign, variables } from '../clients/backend/lib.mjs';
+import { now, scene, sign, variables } from '../backend/lib.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
 import { get } from '../lib/launcher.mjs';
 import { request } from './requests.mjs';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as current from '../../deploy/client/gossamer.mjs';
-import { api, argumentsOf, gate, goAway, now, roomsOf, sharedScene, sign } from '../clients/backend/lib.mjs';
+import { api, argumentsOf, gate, goAway, now, roomsOf, sharedScene, sign } from '../backend/lib.mjs';
 import { patience_ms, until, within } from '../clients/lib/server.mjs';
 import * as moduleOf05 from './2d59a98/gossamer.mjs';
 import * as moduleOf04 from './355c749/gossamer.mjs';

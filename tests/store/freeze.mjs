@@ -1,7 +1,7 @@
 // Writes a sample database of each kind into the folder in SAMPLES, for a new version of the schema. See README.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { now } from '../clients/backend/lib.mjs';
+import { now } from '../backend/lib.mjs';
 import {
   ask, ban, bar, entry, key, killAll, publish, replace, room, startChats, startDocuments, startNode, succeeds, unlimited, visitor,
 } from './lib/calls.mjs';

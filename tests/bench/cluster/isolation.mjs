@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pause, runScene, sign } from '../../clients/backend/lib.mjs';
+import { pause, runScene, sign } from '../../backend/lib.mjs';
 import { event, patience_ms, until } from '../../clients/lib/server.mjs';
 import { Cluster } from '../../cluster/lib/cluster.mjs';
 import { Network, unshare, whyUnavailable } from '../../cluster/lib/network.mjs';

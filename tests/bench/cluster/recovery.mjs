@@ -7,7 +7,7 @@
 // figures of the one that stops lack its last moments. Exits with 1 unless all sessions recover.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api, runScene, sign } from '../../clients/backend/lib.mjs';
+import { api, runScene, sign } from '../../backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { within } from '../../clients/lib/server.mjs';
 import { patience_ms, until } from '../../lib/launcher.mjs';

@@ -11,7 +11,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { runScene, secrets, sign } from '../../clients/backend/lib.mjs';
+import { runScene, secrets, sign } from '../../backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { startProgram, within } from '../../clients/lib/server.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { secrets } from '../../clients/backend/lib.mjs';
+import { secrets } from '../../backend/lib.mjs';
 import { event } from '../../clients/lib/server.mjs';
 import { get, patience_ms, until } from '../../lib/launcher.mjs';
 import { payloadOf } from '../backend/client.mjs';

@@ -1,6 +1,6 @@
 // The memory of nodes with very many rooms, against `history_bytes_max`. README.md has the method.
 import assert from 'node:assert/strict';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { sum } from '../lib/figures.mjs';
 import { memoryBytes } from '../lib/processes.mjs';
 import { printRow } from '../lib/tables.mjs';

@@ -1,7 +1,7 @@
 // The longest turns of lanes while rooms move between nodes, and how long the move takes. README.md has the method.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { longestTurns, sample } from '../cluster/measure.mjs';
 import { sum } from '../lib/figures.mjs';
 import { printRow } from '../lib/tables.mjs';

@@ -1,6 +1,6 @@
 // The CPU time of replays to clients that return at once, against that of the live delivery. README.md has the method.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { until } from '../../lib/launcher.mjs';
 import { sum } from '../lib/figures.mjs';
 import { costMeter } from '../lib/processes.mjs';

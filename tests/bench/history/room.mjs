@@ -1,6 +1,6 @@
 // A room with readers on bare WebSockets. Each reader must get each of the room's events once and in order.
 import assert from 'node:assert/strict';
-import { sign } from '../../clients/backend/lib.mjs';
+import { sign } from '../../backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { event, within } from '../../clients/lib/server.mjs';
 import { patience_ms } from '../../lib/launcher.mjs';

@@ -1,5 +1,5 @@
 // How the CPU time of a publish grows with the number of nodes, against that of a plain emit. README.md has the method.
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { interleave } from '../lib/driver.mjs';
 import { median } from '../lib/figures.mjs';

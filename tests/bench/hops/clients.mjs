@@ -4,7 +4,7 @@
 // from their event handlers at anything unexpected, which ends the benchmark and its servers.
 import assert from 'node:assert/strict';
 import net from 'node:net';
-import { secrets, sign } from '../../clients/backend/lib.mjs';
+import { secrets, sign } from '../../backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { event, patience_ms, within } from '../../clients/lib/server.mjs';
 

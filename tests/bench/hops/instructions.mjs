@@ -10,7 +10,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { patience_ms } from '../../lib/launcher.mjs';
 import { cannotRun, requirePrograms, startBenchmark } from '../lib/driver.mjs';
 import * as option from '../lib/options.mjs';

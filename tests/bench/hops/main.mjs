@@ -1,6 +1,6 @@
 // What a hop between nodes costs, beside NATS. Tables go to stdout, and progress to stderr. README.md has the method.
 import os from 'node:os';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { runToExit } from '../../lib/launcher.mjs';
 import { cannotRun, helpList, interleave, requirePrograms, required, startBenchmark } from '../lib/driver.mjs';
 import * as option from '../lib/options.mjs';

@@ -3,7 +3,7 @@
 // `run(stage, wanted, settings)` measures the rows in `wanted`, and returns their figures by name.
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { gate } from '../../clients/backend/lib.mjs';
+import { gate } from '../../backend/lib.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { percentile } from '../lib/figures.mjs';
 import { costMeter } from '../lib/processes.mjs';

@@ -2,7 +2,7 @@
 //
 //   node main.mjs [ROW...] [--rounds N] [--seconds N] [--entries N] [--clients N] [--nodes N] [--lanes N]
 import { spawnSync } from 'node:child_process';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { select } from '../../lib/select.mjs';
 import { readOptions } from '../history/lib.mjs';
 import { cannotRun } from '../lib/driver.mjs';

@@ -1,7 +1,7 @@
 // The four benchmarks. Each yields its figures as { what, value, detail }.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { secrets } from '../../clients/backend/lib.mjs';
+import { secrets } from '../../backend/lib.mjs';
 import { until } from '../../lib/launcher.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { call, entryOf, inTurn, nodeOptions, publishAll, range } from '../history/lib.mjs';

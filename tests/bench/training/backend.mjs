@@ -1,6 +1,6 @@
 // The loads of backend mode. Each has a fixed number of operations, so that their shares are the same on any machine.
 import assert from 'node:assert/strict';
-import { api, comeBack, goAway, heard, outcome } from '../../clients/backend/lib.mjs';
+import { api, comeBack, goAway, heard, outcome } from '../../backend/lib.mjs';
 import { inParallel } from '../cluster/measure.mjs';
 import { User, flow_options, flows } from '../hops/clients.mjs';
 

@@ -4,7 +4,7 @@
 //
 // GENERATOR is a plain build of `gossamer`. Exits with 1 if a load fails.
 import assert from 'node:assert/strict';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { backendScenes } from './backend.mjs';
 import { generatedScenes } from './generated.mjs';
 

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   api, argumentsOf, comeBack, gate, goAway, heard, now, pause, roomsOf, runScene, sign, variables,
-} from '../../clients/backend/lib.mjs';
+} from '../../backend/lib.mjs';
 import { until } from '../../lib/launcher.mjs';
 import { endless_ms, slowness, waitFor } from '../../lib/wait.mjs';
 

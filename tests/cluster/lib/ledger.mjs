@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { json } from 'node:stream/consumers';
-import { openClient, secrets, variables } from '../../clients/backend/lib.mjs';
+import { openClient, secrets, variables } from '../../backend/lib.mjs';
 import { assertDelivery } from './checker.mjs';
 import { patience_ms, program, until } from '../../lib/launcher.mjs';
 import { Loops } from './loops.mjs';

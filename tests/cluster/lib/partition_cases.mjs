@@ -1,7 +1,7 @@
 // Cases of copies.mjs: partitions, pauses and broken links.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { argumentsOf, openClient, sign } from '../../clients/backend/lib.mjs';
+import { argumentsOf, openClient, sign } from '../../backend/lib.mjs';
 import { assertDelivery } from './checker.mjs';
 import { eventually, fast, seeDown, threeHosts, totalReaches } from './hosts.mjs';
 import { patience_ms, until } from '../../lib/launcher.mjs';

@@ -1,6 +1,6 @@
 // Cases of copies.mjs: where the copies are, and what the cluster says when all copies of a shard have died.
 import assert from 'node:assert/strict';
-import { sign, openClient, variables } from '../../clients/backend/lib.mjs';
+import { sign, openClient, variables } from '../../backend/lib.mjs';
 import { shard_count, threeHosts, total, totalReaches } from './hosts.mjs';
 import { patience_ms, program } from '../../lib/launcher.mjs';
 

@@ -5,7 +5,7 @@
 // Exits with 77 if it can make no namespace.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { variables as backendVariables } from '../../clients/backend/lib.mjs';
+import { variables as backendVariables } from '../../backend/lib.mjs';
 import { within } from '../../clients/lib/poll.mjs';
 import { mergeBehindBalancer, startProxy } from '../../cluster/lib/balanced_seed.mjs';
 import { get, program } from '../../lib/launcher.mjs';

@@ -1,6 +1,6 @@
 // The chat on both databases and on several nodes. tests/clients/chat_store.test.mjs has the rest of its protocol.
 import assert from 'node:assert/strict';
-import { argumentsOf } from '../../clients/backend/lib.mjs';
+import { argumentsOf } from '../../backend/lib.mjs';
 import { unique, until } from '../../clients/lib/server.mjs';
 import { ask, killAll, range, startChats, stopAll, visitor } from '../lib/calls.mjs';
 import { both } from '../lib/runner.mjs';

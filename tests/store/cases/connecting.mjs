@@ -1,7 +1,7 @@
 // How a node and `gossamer doctor` log in to PostgreSQL: URLs, TLS, new passwords, and which errors end a start.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { variables } from '../../clients/backend/lib.mjs';
+import { variables } from '../../backend/lib.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
 import { Process } from '../../lib/launcher.mjs';

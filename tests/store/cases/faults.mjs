@@ -1,7 +1,7 @@
 // Writers and databases that fail while the cluster runs.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { argumentsOf, outcome, pause } from '../../clients/backend/lib.mjs';
+import { argumentsOf, outcome, pause } from '../../backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
   accessOf, ban, bar, call, entry, failsInTime, hears, isRepeat, key, killAll, member, optionsFor, publish, range, reaches, read,

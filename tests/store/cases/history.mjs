@@ -1,7 +1,7 @@
 // Publishing, reading and replaying, while the database works.
 import assert from 'node:assert/strict';
-import { comeBack, goAway, sign } from '../../clients/backend/lib.mjs';
-import { answerOf, open } from '../../clients/backend/module_lib.mjs';
+import { comeBack, goAway, sign } from '../../backend/lib.mjs';
+import { answerOf, open } from '../../backend/module_lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
   ask, awkwardTexts, call, entry, hears, isRepeat, key, killAll, member, publish, publishMany, range, reaches, read, reader,

@@ -1,6 +1,6 @@
 // What an operator does: the first start, rolls, backups and a pooler.
 import assert from 'node:assert/strict';
-import { variables } from '../../clients/backend/lib.mjs';
+import { variables } from '../../backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import { Fleet } from '../../lib/launcher.mjs';
 import {

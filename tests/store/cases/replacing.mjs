@@ -1,6 +1,6 @@
 // Entries that replace or delete earlier ones.
 import assert from 'node:assert/strict';
-import { sign } from '../../clients/backend/lib.mjs';
+import { sign } from '../../backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
   ask, call, entry, hears, isRepeat, key, killAll, member, publish, publishMany, range, read, reader, refusal, replace, resets,

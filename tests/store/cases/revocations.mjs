@@ -1,6 +1,6 @@
 // Bans of users, and bars from rooms. No node here has a folder in which it could save them.
 import assert from 'node:assert/strict';
-import { now, sign } from '../../clients/backend/lib.mjs';
+import { now, sign } from '../../backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
   accessOf, awkwardTexts, ban, bar, killAll, optionsFor, range, reaches, startNode, startNodes, succeeds, succeedsSoon,

@@ -1,6 +1,6 @@
 // Nodes with a store, and what the cases ask of them.
 import assert from 'node:assert/strict';
-import { api, argumentsOf, now, ownConnection, sign, variables } from '../../clients/backend/lib.mjs';
+import { api, argumentsOf, now, ownConnection, sign, variables } from '../../backend/lib.mjs';
 import { event, patience_ms, unique, until } from '../../clients/lib/server.mjs';
 import { slowness } from '../../lib/wait.mjs';
 

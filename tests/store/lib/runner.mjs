@@ -1,6 +1,6 @@
 // Declares the cases, and runs those that the command line selects.
 import { inspect, parseArgs } from 'node:util';
-import { runScene } from '../../clients/backend/lib.mjs';
+import { runScene } from '../../backend/lib.mjs';
 import { within } from '../../clients/lib/poll.mjs';
 import { patience_ms } from '../../lib/launcher.mjs';
 import { select } from '../../lib/select.mjs';

@@ -1,5 +1,5 @@
 // The order of admission's steps, and the facts that only a fault or a race brings about.
-// tests/clients/backend/admission_cases.test.mjs has the table of tokens, replies and rooms.
+// tests/backend/admission_cases.test.mjs has the table of tokens, replies and rooms.
 #include "gateway/program/backend/admission_decision.hpp"
 
 #include <gtest/gtest.h>

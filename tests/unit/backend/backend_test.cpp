@@ -1,4 +1,4 @@
-// The rules of backend mode that depend on time or on large numbers. tests/clients/backend has the
+// The rules of backend mode that depend on time or on large numbers. tests/backend has the
 // rest.
 #include "gateway/program/backend/byte_budget.hpp"
 #include "gateway/program/backend/crypto.hpp"

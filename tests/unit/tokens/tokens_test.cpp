@@ -1,4 +1,4 @@
-// The rules for claims and malformed input. tests/clients/backend checks the signatures of other
+// The rules for claims and malformed input. tests/backend checks the signatures of other
 // libraries.
 #include "gateway/tokens/claims.hpp"
 #include "gateway/tokens/key_set.hpp"
