@@ -12,7 +12,7 @@ folder=${1:-$here/../../build/client}
 bundles=(socket.io.js socket.io.min.js socket.io.esm.min.js socket.io.msgpack.min.js)
 
 mkdir -p "$folder"
-cp "$here/gossamer.mjs" "$here/gossamer.d.mts" "$here/NOTICES" "$folder"
+cp "$here"/../../gateway/client_module/gossamer.{mjs,d.mts} "$here/NOTICES" "$folder"
 if cmp -s "$here/package-lock.json" "$folder/.lock"; then
   exit 0
 fi

@@ -17,7 +17,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 mkdir package
-cp "$here/gossamer.mjs" "$here/gossamer.d.mts" "$here/../../LICENSE" package
+cp "$here"/../../gateway/client_module/gossamer.{mjs,d.mts} "$here/../../LICENSE" package
 cat > package/package.json << END
 {
   "name": "gossamer-client",
@@ -30,7 +30,7 @@ cat > package/package.json << END
   "main": "gossamer.mjs",
   "types": "gossamer.d.mts",
   "exports": {
-    ".": {"types": "./gossamer.d.mts", "default": "./gossamer.mjs"},
+    ".": {"types": "../../gateway/client_module/gossamer.d.mts", "default": "../../gateway/client_module/gossamer.mjs"},
     "./package.json": "./package.json"
   },
   "peerDependencies": {"socket.io-client": "^4.8.0"}

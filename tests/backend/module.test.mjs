@@ -1,8 +1,8 @@
-// The client module of deploy/client, and the programs of docs/client.md and docs/reference/client.md.
+// The client module, and the programs of docs/client.md and docs/reference/client.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe } from 'node:test';
-import { connect } from '../../deploy/client/gossamer.mjs';
+import { connect } from '../../gateway/client_module/gossamer.mjs';
 import { releases } from '../clients/lib/deps.mjs';
 import { until } from '../clients/lib/server.mjs';
 import { api, argumentsOf, gate, heard, roomsOf, scene, sign } from './lib.mjs';

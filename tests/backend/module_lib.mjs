@@ -1,6 +1,6 @@
 // What the tests of the client module share.
 import { isDeepStrictEqual } from 'node:util';
-import { connect } from '../../deploy/client/gossamer.mjs';
+import { connect } from '../../gateway/client_module/gossamer.mjs';
 import { never_ms, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { api, now, sign } from './lib.mjs';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
 import { describe } from 'node:test';
-import { noToken } from '../../deploy/client/gossamer.mjs';
+import { noToken } from '../../gateway/client_module/gossamer.mjs';
 import { never_ms, until } from '../clients/lib/server.mjs';
 import { api, argumentsOf, gate, heard, roomsOf, scene } from './lib.mjs';
 import {

@@ -1,7 +1,7 @@
 // The calls of applications of releases 0.4 to 0.6, with their own client module and later ones, against GOSSAMER_PROGRAM.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import * as current from '../../deploy/client/gossamer.mjs';
+import * as current from '../../gateway/client_module/gossamer.mjs';
 import { api, argumentsOf, gate, goAway, now, roomsOf, sharedScene, sign } from '../backend/lib.mjs';
 import { patience_ms, until, within } from '../clients/lib/server.mjs';
 import * as moduleOf05 from './2d59a98/gossamer.mjs';

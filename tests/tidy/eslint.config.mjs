@@ -13,8 +13,8 @@ export default [
       'prefer-const': 'error',
     },
   },
-  { ignores: ['**/web/**', 'deploy/client/**'], languageOptions: { globals: globals.nodeBuiltin } },
-  { files: ['deploy/client/**'], languageOptions: { globals: globals['shared-node-browser'] } },
+  { ignores: ['**/web/**', 'gateway/client_module/**'], languageOptions: { globals: globals.nodeBuiltin } },
+  { files: ['gateway/client_module/**'], languageOptions: { globals: globals['shared-node-browser'] } },
   { files: ['**/*.cjs'], languageOptions: { globals: globals.node } },
   { files: ['**/web/**', 'tests/browser/**'], languageOptions: { globals: globals.browser } },
 ];

@@ -1,5 +1,5 @@
 // The page of both backends. No framework and no build step; text from users only ever becomes text nodes.
-/** @import { Client, Events, Presence } from '../../../deploy/client/gossamer.mjs' */
+/** @import { Client, Events, Presence } from '../../../gateway/client_module/gossamer.mjs' */
 const inboxMax = 100;
 const typingRepeatMs = 1000;
 const typingShownMs = 3000;
@@ -111,7 +111,7 @@ async function fetchToken(name, signal) {
 /**
  * Loads the official client and the client module, which gossamer serves. With a bundler, these are ordinary imports.
  * @param {string} url
- * @returns {Promise<[{io: Function}, typeof import('../../../deploy/client/gossamer.mjs')]>}
+ * @returns {Promise<[{io: Function}, typeof import('../../../gateway/client_module/gossamer.mjs')]>}
  */
 async function loadModules(url) {
   try {

@@ -83,8 +83,7 @@ def mypy(tree, names):
 
 def client(tree):
     """Checks the client module alone, which is quick enough for every run. Unlike `types`, this also checks its declarations."""
-    names = ["deploy/client/gossamer.mjs"]
-    installed(tree.root / "deploy/client/node_modules/socket.io-client")
+    names = ["gateway/client_module/gossamer.mjs"]
     return eslint(tree, names) + tsc(tree, names, "--skipDefaultLibCheck")
 
 
