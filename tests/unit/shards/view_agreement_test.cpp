@@ -1,7 +1,7 @@
 #include "runtime/shards/view_agreement.hpp"
 
 #include "runtime/base/random.hpp"
-#include "tests/unit/handover/fixture.hpp"
+#include "tests/unit/cluster/service_fixture.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <deque>
 #include <memory>
 
-namespace gossamer::handover {
+namespace gossamer::service_tests {
 namespace {
 
 /// Nodes with ordered links and one key. A view is a number, and gives the key to node
@@ -148,4 +148,4 @@ TEST(ViewAgreement, WaitsForAnUnknownPeerButNotForOneWithoutTheService) {
 }
 
 }  // namespace
-}  // namespace gossamer::handover
+}  // namespace gossamer::service_tests

@@ -1,7 +1,7 @@
 #include "runtime/node/service_hub.hpp"
 
 #include "runtime/node/node_core.hpp"
-#include "tests/unit/handover/fixture.hpp"
+#include "tests/unit/cluster/service_fixture.hpp"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace gossamer::handover {
+namespace gossamer::service_tests {
 namespace {
 
 using node::service_hub;
@@ -195,4 +195,4 @@ TEST_F(ServiceHub, JoinsNoPartsAcrossALoss) {
 }
 
 }  // namespace
-}  // namespace gossamer::handover
+}  // namespace gossamer::service_tests

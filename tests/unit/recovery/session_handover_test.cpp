@@ -2,14 +2,14 @@
 
 #include "runtime/base/random.hpp"
 #include "runtime/base/timeouts.hpp"
-#include "tests/unit/handover/fixture.hpp"
+#include "tests/unit/cluster/service_fixture.hpp"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-namespace gossamer::handover {
+namespace gossamer::service_tests {
 namespace {
 
 /// One node, whose host has one session or none, and writes down what it is told.
@@ -362,4 +362,4 @@ TEST_F(SessionHandover, TakesNothingUnaskedWhenItStops) {
 }
 
 }  // namespace
-}  // namespace gossamer::handover
+}  // namespace gossamer::service_tests

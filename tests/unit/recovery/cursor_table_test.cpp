@@ -1,10 +1,10 @@
 #include "runtime/recovery/cursor_table.hpp"
 
-#include "tests/unit/handover/fixture.hpp"
+#include "tests/unit/cluster/service_fixture.hpp"
 
 #include <gtest/gtest.h>
 
-namespace gossamer::handover {
+namespace gossamer::service_tests {
 namespace {
 
 /// The third node is down. The source has its events up to 5, and this node those up to 7.
@@ -148,4 +148,4 @@ TEST_F(CursorTable, EndsSessionsIfTheOriginHasNoSerials) {
 }
 
 }  // namespace
-}  // namespace gossamer::handover
+}  // namespace gossamer::service_tests

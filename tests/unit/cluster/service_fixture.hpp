@@ -1,4 +1,4 @@
-// Nodes and a time for the tests of this folder.
+// Nodes and a time for the tests of services.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-namespace gossamer::handover {
+namespace gossamer::service_tests {
 
 using cluster::service_state;
 using namespace entities;
@@ -38,4 +38,4 @@ std::vector<Kind> all_of_kind(const std::vector<Message>& sent) {
   return found;
 }
 
-}  // namespace gossamer::handover
+}  // namespace gossamer::service_tests

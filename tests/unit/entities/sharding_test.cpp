@@ -2,7 +2,7 @@
 
 #include "runtime/base/field_codec.hpp"
 #include "runtime/entities/moved_entities.hpp"
-#include "tests/unit/handover/fixture.hpp"
+#include "tests/unit/cluster/service_fixture.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace gossamer::handover {
+namespace gossamer::service_tests {
 namespace {
 
 /// One of two nodes, whose host writes down what it is told.
@@ -335,4 +335,4 @@ TEST_F(Sharding, ServesAboveATermThatAStoreHasRefused) {
 }
 
 }  // namespace
-}  // namespace gossamer::handover
+}  // namespace gossamer::service_tests

@@ -1,0 +1,2 @@
+gossamer_test(recovery_test codec_test.cpp cursor_table_test.cpp lane_move_test.cpp session_handover_test.cpp
+  LIBS gossamer_entities gossamer_recovery gossamer_node_core)
