@@ -4,17 +4,8 @@ const { performance } = require('node:perf_hooks');
 const { setTimeout: delay } = require('node:timers/promises');
 const { SharedListeners } = require('./listeners.cjs');
 const { servingIntegrations } = require('./shutdown.cjs');
+const { keepAliveMs, lastPollMs, lastRequestsMs, proxyMs, requestsWaitMs } = require('../base/timeouts.cjs');
 
-/** A busy connection ends with its next response within this time. Closing it instead could cut a request off. */
-const keepAliveMs = 1000;
-/** This lets a slow handler answer, and the poll of another worker's idle client get its ping. */
-const requestsWaitMs = 30_000;
-/** Keeps the polls of games that end anyway from delaying a worker whose time is up. */
-const lastRequestsWaitMs = 2000;
-/** A proxy does not repeat a POST that meets a close, so it should close first. Most do so after 60 idle seconds. */
-const proxyWaitMs = 65_000;
-/** A client that was closed between two polls fetches its last events within this time. */
-const lastPollMs = 2000;
 /** Node has no event for a connection that becomes idle, so a retiring worker looks this often. */
 const checkIntervalMs = 50;
 
@@ -57,9 +48,9 @@ async function retire({ drainMs, defaultDrainMs, spreadMs }) {
   const { keys, servers } = servingState();
   const endsKeys = keys > 0;
   if (!endsKeys && servers > 0 && spreadMs > 0) await Promise.all([delay(lastPollMs), closeIdleConnections(listeners.isOfProxy)]);
-  if (!endsKeys && drainMs !== 0) await until(() => !listeners.hasReusableProxyConnections, proxyWaitMs);
+  if (!endsKeys && drainMs !== 0) await until(() => !listeners.hasReusableProxyConnections, proxyMs);
   await closeIdleConnections(() => false); // The exit takes a while, and would leave their requests unanswered.
-  await until(() => !listeners.hasRequests, endsKeys ? lastRequestsWaitMs : requestsWaitMs);
+  await until(() => !listeners.hasRequests, endsKeys ? lastRequestsMs : requestsWaitMs);
 }
 
 /**

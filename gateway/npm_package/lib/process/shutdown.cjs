@@ -14,6 +14,7 @@ const { findProgram } = require('../child/program.cjs');
 const { progressListeners, watchRequests } = require('../base/progress.cjs');
 const { flushWarnings } = require('../base/warnings.cjs');
 const { abortSiblingLinks } = require('../child/link.cjs');
+const { repeatedSignalMs, stuckMs } = require('../base/timeouts.cjs');
 
 /**
  * Each running child, with its integration while it serves clients.
@@ -29,12 +30,8 @@ const signals = ['SIGTERM', 'SIGINT'];
 const handledSignals = new Set();
 /** @type {Set<NodeJS.Signals>} */
 const guardedSignals = new Set();
-/** Lets a signal end a process whose event loop hangs, as it would without this file's listener. */
-const stuckSecondsMax = 5;
 /** Keeps a primary that hangs from delaying a worker's exit. */
 const primaryWaitMs = 1000;
-/** A terminal and a launcher may both pass on one signal. Only a later repetition ends the wait for a handover. */
-const repeatedSignalMs = 1000;
 /** Marks the listeners of all copies of this package, which are not those of the application. */
 const ownKey = Symbol.for('socket.io-gossamer');
 /** @type {AsyncLocalStorage<boolean>} */
@@ -113,7 +110,7 @@ function guard(signal, seconds) {
 
 /** A signal waits for the end of the turn, so a worker with a backlog needs more time. */
 function renewGuards() {
-  for (const signal of guardedSignals) guard(signal, stuckSecondsMax);
+  for (const signal of guardedSignals) guard(signal, stuckMs / 1000);
 }
 
 /**
@@ -168,7 +165,7 @@ function updateListeners() {
     const isFirst = listeners.slice(0, ownCount < 0 ? undefined : ownCount).includes(onSignal);
     if (!mustFinish || !isFirst) process.off(signal, onSignal);
     if (mustFinish && !isFirst) process.prependOnceListener(signal, onSignal);
-    if (mustFinish || listeners.includes(onSignal)) guard(signal, mustFinish && ownCount < 0 ? stuckSecondsMax : 0);
+    if (mustFinish || listeners.includes(onSignal)) guard(signal, mustFinish && ownCount < 0 ? stuckMs / 1000 : 0);
   }
 }
 

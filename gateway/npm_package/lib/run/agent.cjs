@@ -7,18 +7,14 @@ const { setImmediate, setTimeout } = require('node:timers');
 const { inspect } = require('node:util');
 const { isMainThread } = require('node:worker_threads');
 const { receive, send } = require('./messages.cjs');
-const { spreadMs } = require('./supervisor.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { progressListeners } = require('../base/progress.cjs');
 const { withCode } = require('../base/warnings.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, noteRun } = require('../process/groups.cjs');
 const { retire, servingState } = require('../process/retirement.cjs');
+const { groupSignalMs, reportMs, spreadMs } = require('../base/timeouts.cjs');
 
-/** Keeps the counts fresh with which `reload` says what a worker waits for. */
-const reportMs = 500;
-/** A signal to the whole process group arrives within this time, and the application must not get a second one. */
-const groupSignalMs = 100;
 /** The time for a handover after the primary was killed. */
 const orphanSeconds = 30;
 const outputLengthMax = 8192;

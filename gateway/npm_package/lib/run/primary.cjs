@@ -8,15 +8,14 @@ const { listenForReloads } = require('./control.cjs');
 const { usableCores } = require('./cores.cjs');
 const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
-const { Supervisor, spreadMs } = require('./supervisor.cjs');
+const { Supervisor } = require('./supervisor.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, hasCluster } = require('../process/groups.cjs');
+const { keysDrainMs, spreadMs } = require('../base/timeouts.cjs');
 
 /** @typedef {import('node:child_process').ChildProcess} ChildProcess */
 
-/** Keeps a game that never ends from keeping the old code for ever. */
-const defaultDrainMs = 3_600_000;
 /** The supervisor's limits are noticed at most this much too late. */
 const tickMs = 250;
 
@@ -114,7 +113,8 @@ class Primary {
     const worker = 'id' in effect ? this.#processes.get(effect.id) : undefined;
     switch (effect.type) {
       case 'fork': return this.#fork(effect.id, effect.generation);
-      case 'retire': return worker && send(worker, { type: 'retire', drainMs: effect.drainMs, defaultDrainMs, spreadMs });
+      case 'retire':
+        return worker && send(worker, { type: 'retire', drainMs: effect.drainMs, defaultDrainMs: keysDrainMs, spreadMs });
       case 'stop': return worker?.connected ? send(worker, { type: 'stop', signal: effect.signal }) : worker?.kill(effect.signal);
       case 'signal': return worker?.kill(effect.signal);
       case 'log': return log(effect.id ? `worker ${worker?.pid ?? 'without a process'} ${effect.text}` : effect.text);

@@ -2,6 +2,7 @@
 //
 // Pure: the caller feeds events and time, and applies the effects that `advance` returns.
 'use strict';
+const { hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, trialMs } = require('../base/timeouts.cjs');
 
 /**
  * @typedef {import('./messages.cjs').Status} Status
@@ -24,24 +25,12 @@
  *   | { type: 'exit', code: number }} Effect
  */
 
-/** A blocked worker is replaced before `/healthz` fails, which would restart all workers. */
-const hangMs = 45_000;
-/** Keeps code that never listens from blocking a reload for ever. */
-const startMsMax = 120_000;
-/** Code that listens and then throws must not replace code that works. */
-const trialMs = 2000;
-/** A successor with fewer ports than the old workers may still open the others. */
-const missingPortMs = 30_000;
 const restartMsMin = 250;
 const restartMsMax = 30_000;
 /** A crash after this time begins a new series. */
 const stableMs = 60_000;
 const crashesMax = 5;
 const oldGenerationsMax = 2;
-/** The time over which a retiring worker closes its clients. It takes longer if it has many. */
-const spreadMs = 5000;
-/** A terminal and a launcher may both pass on one signal. */
-const repeatedSignalMs = 1000;
 /** A longer pause between two steps means that the machine or the process group was suspended. */
 const stepMsMax = 2000;
 
@@ -257,4 +246,4 @@ class Supervisor {
   }
 }
 
-module.exports = { Supervisor, spreadMs };
+module.exports = { Supervisor };

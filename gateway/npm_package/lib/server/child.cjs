@@ -24,6 +24,7 @@ const { WaitingRequests } = require('../engine/waiting_requests.cjs');
 const { pack } = require('../base/values.cjs');
 const { adapterListeners } = require('../adapter/wrapped_adapter.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
+const { childExitMs, readersMs } = require('../base/timeouts.cjs');
 
 /**
  * @typedef {{ isComplete: boolean, items: Buffer[], missing: string[] }} Outcome
@@ -54,10 +55,6 @@ const { warnOnce } = require('../base/warnings.cjs');
  * @property {boolean} [expectsRefusal] True if the child will probably refuse to start, so that this process reads the reason.
  */
 
-/** Keeps a child that hangs from blocking this process's exit, or the start of the next child. */
-const exitWaitMs = 10_000;
-/** After the server has closed, clients that keep reading have this time for their last events. */
-const readersWaitMs = 15_000;
 /** Keeps a silent node from delaying the next child, which waits until the earlier events have arrived. */
 const deliveryWaitMs = 2000;
 /** Keeps a busy child from delaying the exit, which waits for the last events of polls and piped WebSockets. */
@@ -251,8 +248,8 @@ class Child {
 
   /** Only a server that closes in order waits for readers, because the wait would delay the restart of a crashed process. */
   spareReaders() {
-    this.unsentResponses.spareFor(readersWaitMs);
-    this.#spareFor(readersWaitMs);
+    this.unsentResponses.spareFor(readersMs);
+    this.#spareFor(readersMs);
   }
 
   /** Ends the wait for readers, because the next child starts only after this one. */
@@ -279,7 +276,7 @@ class Child {
     if (this.pipes.count + this.waitingRequests.count > 0) this.#awaitLastOutput();
     if (this.#needsTranslations) {
       this.retire();
-      this.awaitAtExit(Number(this.#retireNumber), exitWaitMs);
+      this.awaitAtExit(Number(this.#retireNumber), childExitMs);
     }
     this.link.close();
   }
@@ -302,11 +299,11 @@ class Child {
     this.settle(number, unsettledOutcomes.get(number));
   }
 
-  /** Blocks until the process has ended, or for `exitWaitMs`. */
+  /** Blocks until the process has ended, or for `childExitMs`. */
   waitForExit() {
     const { pid, exitCode, signalCode } = this.#process ?? {};
     if (exitCode !== null || signalCode !== null) return;
-    blockUntil(() => !isAlive(Number(pid)), exitWaitMs);
+    blockUntil(() => !isAlive(Number(pid)), childExitMs);
   }
 
   /**
@@ -316,7 +313,7 @@ class Child {
   reapAtExit() {
     const { pid, exitCode, signalCode } = this.#process ?? {};
     if (!pid || exitCode !== null || signalCode !== null) return;
-    blockUntil(() => this.#plan.program.addon.reap(pid) !== 0, exitWaitMs + this.#sparedMs);
+    blockUntil(() => this.#plan.program.addon.reap(pid) !== 0, childExitMs + this.#sparedMs);
   }
 
   /** @param {Discovery} discovery */

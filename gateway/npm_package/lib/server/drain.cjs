@@ -6,11 +6,10 @@ const { setTimeout: delay } = require('node:timers/promises');
 const { guard } = require('../base/faults.cjs');
 const { stopAccepting } = require('../process/listeners.cjs');
 const { DrainState, stepMs, usualClientsPerMs } = require('./drain_state.cjs');
+const { spreadMs: usualSpreadMs } = require('../base/timeouts.cjs');
 
 /** @typedef {import('../engine/connection.cjs').Connection} Connection */
 
-/** Keeps a stopping worker's clients without a key from all reconnecting at once. */
-const usualSpreadMs = 5000;
 /** Within this time, the other old workers refuse sessions too. */
 const skewMs = 500;
 

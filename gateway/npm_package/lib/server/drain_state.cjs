@@ -2,13 +2,10 @@
 //
 // Pure: no socket, no timer, no clock. The caller feeds what is left and the time in milliseconds, and closes the clients.
 'use strict';
+const { busyClientMs, requestsWaitMs } = require('../base/timeouts.cjs');
 
 /** Admitting clients at this rate costs a successor about a fifth of a core. It rises if the spread is too short for it. */
 const usualClientsPerMs = 0.1;
-/** Keeps a client without a key that never falls silent from staying on the old code. */
-const busyWaitMs = 5000;
-/** Keeps a request that is never answered from using up the time of the drain. */
-const requestsWaitMs = 30_000;
 /** Keeps the clients that leave from reconnecting in large bursts. */
 const stepMs = 100;
 /** Keeps a long drain cheap once only clients with keys are left. */
@@ -47,7 +44,7 @@ class DrainState {
   /** @param {number} deadline ends the wait for keys. The other clients still leave gradually. */
   limitKeys(deadline) {
     this.#keysDeadline = Math.min(this.#keysDeadline, deadline);
-    this.limit(Math.max(deadline, this.#startedAt + this.#spreadMs + busyWaitMs));
+    this.limit(Math.max(deadline, this.#startedAt + this.#spreadMs + busyClientMs));
   }
 
   /** @param {number} deadline */
@@ -62,7 +59,7 @@ class DrainState {
     const isAwaited = awaitsKeys && (isNeeded || (hasRequests && now < this.#startedAt + requestsWaitMs));
     if (now >= this.#deadline || (keylessCount === 0 && !isAwaited)) return { leavers: [] };
     this.#busySince = new Map(busyClients.map((client) => [client, this.#busySince.get(client) ?? now]));
-    const overdueClients = busyClients.filter((client) => !awaitsKeys || now >= Number(this.#busySince.get(client)) + busyWaitMs);
+    const overdueClients = busyClients.filter((client) => !awaitsKeys || now >= Number(this.#busySince.get(client)) + busyClientMs);
     const candidates = [...quietClients, ...overdueClients];
     this.#clientsPerMs = Math.max(this.#clientsPerMs, keylessCount / this.#spreadMs);
     const leavers = candidates.splice(0, Math.ceil(this.#clientsPerMs * (now - (this.#backlogAt ?? now - stepMs))));

@@ -6,11 +6,10 @@ const { lookupModes, lookupResults } = require('../../child/messages.cjs');
 const { Refusal } = require('./rules.cjs');
 const { within } = require('./waits.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
+const { keySearchMs } = require('../../base/timeouts.cjs');
 
 /** @import { Claimant, HeldKey, Keys, Location } from './keys.cjs' */
 
-/** Keeps a client from waiting for ever for a holder that declines it. */
-const searchTimeoutMs = 20_000;
 const retryMsMax = 200;
 /** Keeps a blocked worker from delaying a new key. */
 const offerTimeoutMs = 250;
@@ -52,13 +51,13 @@ class KeySearch {
    * @returns {AsyncGenerator<HeldKey | string, never>}
    */
   async * holders(key, claimant, maySpread, hasTraffic = true) {
-    const deadline = performance.now() + searchTimeoutMs;
+    const deadline = performance.now() + keySearchMs;
     for (let retryMs = 1; performance.now() < deadline; retryMs = Math.min(2 * retryMs, retryMsMax)) {
       const isHere = this.#keys.held.has(key) && !this.#keys.isSuspended;
       let worker = isHere ? this.#workers.ownId : await this.#locate(key, claimant, maySpread);
       // Traffic that meets a worker's exit cannot be repeated safely, but this question can. Release 0.6 answers it with nothing.
       if (hasTraffic && worker && this.#workers.hasStopped(worker)
-        && !await this.#workers.ask(worker, { kind: 'awaitOpen', key }, searchTimeoutMs)) {
+        && !await this.#workers.ask(worker, { kind: 'awaitOpen', key }, keySearchMs)) {
         worker = await this.#locate(key, claimant, maySpread);
       }
       const holder = worker === this.#workers.ownId ? await this.#keys.own(key) ?? this.#keys.active(key) : worker;
@@ -66,7 +65,7 @@ class KeySearch {
       await delay(retryMs);
     }
     warnOnce('limit_reached',
-      `limit reached: a key is refused, because no worker has served it within ${searchTimeoutMs / 1000} s`);
+      `limit reached: a key is refused, because no worker has served it within ${keySearchMs / 1000} s`);
     throw new Refusal('unavailable');
   }
 

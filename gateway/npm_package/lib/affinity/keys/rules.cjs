@@ -4,12 +4,11 @@ const { createRequire } = require('node:module');
 const path = require('node:path');
 const { within } = require('./waits.cjs');
 const { warnOnce, withCode } = require('../../base/warnings.cjs');
+const { ruleMs } = require('../../base/timeouts.cjs');
 
 /** @typedef {import('../../../index.d.cts').AffinityRules} Rules */
 
 const keyLengthMax = 256;
-/** Keeps a rule that hangs from holding a client's packets for ever. */
-const ruleTimeoutMs = 5000;
 const repeatsMax = 8;
 
 /** @type {(min: number) => (value: any) => boolean} */
@@ -123,10 +122,10 @@ function keyOfResult(result) {
 
 /** @param {PromiseLike<unknown>} result */
 async function awaitKey(result) {
-  const key = await within(Promise.resolve(result).then(keyOfResult), ruleTimeoutMs).catch((cause) => {
+  const key = await within(Promise.resolve(result).then(keyOfResult), ruleMs).catch((cause) => {
     throw new Refusal('rule', cause);
   });
-  if (key === undefined) throw new Refusal('rule', new Error(`it has given no result within ${ruleTimeoutMs} ms`));
+  if (key === undefined) throw new Refusal('rule', new Error(`it has given no result within ${ruleMs} ms`));
   return key;
 }
 

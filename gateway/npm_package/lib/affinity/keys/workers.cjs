@@ -6,11 +6,10 @@ const { performance } = require('node:perf_hooks');
 const v8 = require('node:v8');
 const { Condition, within } = require('./waits.cjs');
 const { warn, warnOnce } = require('../../base/warnings.cjs');
+const { workerAnswerMs } = require('../../base/timeouts.cjs');
 
 /** @typedef {{ id: string, socketName: string, isStarting: boolean, isStopping: boolean }} Peer */
 
-/** Keeps a silent worker from holding a client for ever. */
-const answerTimeoutMs = 30_000;
 /** The ends of a stopped worker's connections may arrive later than the news that it has gone. */
 const afterStopMs = 1000;
 /** Keeps a worker that has ended together with this worker's child from blocking new keys. */
@@ -78,7 +77,7 @@ class Workers extends EventEmitter {
   }
 
   /** @type {(worker: string, note: any, timeoutMs?: number) => Promise<any>} resolves to nothing if no answer comes */
-  async ask(worker, note, timeoutMs = answerTimeoutMs) {
+  async ask(worker, note, timeoutMs = workerAnswerMs) {
     if (!this.child) return undefined;
     const question = ++this.#lastNumber;
     this.tell(worker, { ...note, question });

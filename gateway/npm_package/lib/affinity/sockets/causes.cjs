@@ -7,9 +7,8 @@
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
+const { moveContextMs } = require('../../base/timeouts.cjs');
 
-/** Turns the context off although a middleware never decides. The front has closed that client by then. */
-const lifetimeMs = 60_000;
 /** @type {AsyncLocalStorage<Cause>} */
 const storage = new AsyncLocalStorage();
 /** @type {Set<Cause>} */
@@ -21,7 +20,7 @@ class Cause {
 
   /** @param {() => unknown} action */
   run(action) {
-    this.#timer ??= setTimeout(() => this.end(), lifetimeMs).unref();
+    this.#timer ??= setTimeout(() => this.end(), moveContextMs).unref();
     openCauses.add(this);
     storage.run(this, action);
   }

@@ -9,6 +9,7 @@
 // Pure: no socket, no timer, no clock.
 'use strict';
 const assert = require('node:assert');
+const { admissionMs } = require('../../base/timeouts.cjs');
 
 /**
  * @typedef {object} Item A packet of the client.
@@ -28,8 +29,6 @@ const assert = require('node:assert');
  * @property {(input: Input) => number} listenerWaitMs is 0 if the socket has a listener for the event
  */
 
-/** Keeps middleware that never decides from holding a client's packets. It is Socket.IO's default for `connectTimeout`. */
-const admissionWaitMs = 45_000;
 /** The application can drop an event, or leave out an ack or a listener, without any notice. That must not block a move. */
 const handlerWaitMs = 2000;
 
@@ -229,7 +228,7 @@ class RouteState {
 
   /** @type {(input: Input, now: number) => [Verb, number?]} */
   #awaitAdmission(input, now) {
-    const until = this.#deadlineOf('awaitAdmission', input, now + admissionWaitMs);
+    const until = this.#deadlineOf('awaitAdmission', input, now + admissionMs);
     return now < until ? ['awaitAdmission', until] : ['close'];
   }
 
@@ -240,4 +239,4 @@ class RouteState {
   }
 }
 
-module.exports = { RouteState, admissionWaitMs, handlerWaitMs };
+module.exports = { RouteState, handlerWaitMs };

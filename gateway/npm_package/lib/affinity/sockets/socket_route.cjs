@@ -11,9 +11,10 @@ const { closeGuestLater } = require('./guests.cjs');
 const { callApplication, claimantOf } = require('../keys/keys.cjs');
 const { moveAway } = require('./moves.cjs');
 const { kindOf, packetTypes } = require('./packets.cjs');
-const { RouteState, admissionWaitMs } = require('./route_state.cjs');
+const { RouteState } = require('./route_state.cjs');
 const { keyOf } = require('../keys/rules.cjs');
 const { within } = require('../keys/waits.cjs');
+const { admissionMs } = require('../../base/timeouts.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
 
 /**
@@ -265,7 +266,7 @@ class SocketRoute {
       case 'close':
         if (this.#state.connectCount > 0) {
           warnOnce('limit_reached',
-            `limit reached: a client is closed, because its middleware has not decided within ${admissionWaitMs / 1000} s`);
+            `limit reached: a client is closed, because its middleware has not decided within ${admissionMs / 1000} s`);
         }
         return this.close();
       case 'awaitHandover': return this.#handover;

@@ -5,9 +5,7 @@
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { warn } = require('../../base/warnings.cjs');
-
-/** Frees the keys of a process that never exits, before the searches of their clients end; see key_search.cjs. */
-const exitWaitMs = 15_000;
+const { closedKeysMs } = require('../../base/timeouts.cjs');
 
 class Closing {
   /** @type {import('../../base/internals.cjs').Engine | undefined} the server's last engine, while its end is delayed */
@@ -37,7 +35,7 @@ class Closing {
       this.engine = engine;
       keys.close();
       clearTimeout(this.#timer);
-      this.#timer = setTimeout(() => this.#freeKeys(), exitWaitMs).unref();
+      this.#timer = setTimeout(() => this.#freeKeys(), closedKeysMs).unref();
       this.#lifetime.noteDelayedClose(() => this.finish());
     }
     this.check();
@@ -52,7 +50,7 @@ class Closing {
     // A handover has its own time limit.
     if (handover.running) return void this.#timer?.refresh();
     if (this.#keepsKeys) {
-      warn('exit_overdue', `this process still runs ${exitWaitMs / 1000} s after its server has closed, so other workers may `
+      warn('exit_overdue', `this process still runs ${closedKeysMs / 1000} s after its server has closed, so other workers may `
         + 'now take its keys. Write their state and exit sooner, or release them');
     }
     this.#timer = undefined;

@@ -8,8 +8,8 @@
 //
 // A connection may use several keys, and its `disconnect` handlers may change them all. So all are saved before it closes.
 //
-// Limits: a value has at most `valueBytesMax`, and all keys together get `totalTimeoutMs`. A worker that does not answer for
-// `answerTimeoutMs` is passed over only if there is another, because a key that is not handed over ends with this worker.
+// Limits: a value has at most `valueBytesMax`, and all keys together get `handoverMs`. A worker that does not answer for
+// `takerAnswerMs` is passed over only if there is another, because a key that is not handed over ends with this worker.
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
@@ -17,6 +17,7 @@ const { unpack } = require('../../base/values.cjs');
 const { packState } = require('../keys/saved_state.cjs');
 const { Condition, within } = require('../keys/waits.cjs');
 const { warn } = require('../../base/warnings.cjs');
+const { handoverMs, pendingWorkMs, takerAnswerMs } = require('../../base/timeouts.cjs');
 
 /**
  * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
@@ -29,21 +30,15 @@ const { warn } = require('../../base/warnings.cjs');
 const valueBytesMax = 32 << 20;
 const sendingBytesMax = 16 << 20;
 const concurrentKeysMax = 128;
-/** Keeps one silent worker from using up the time of all keys. */
-const answerTimeoutMs = 5000;
-/** Keeps a `save` or `restore` that hangs from blocking the stop. */
-const totalTimeoutMs = 60_000;
 /** Keeps an endless response, such as an event stream, from delaying `save`. */
 const streamWaitMs = 500;
-/** Keeps a request or middleware that never answers from delaying `save`. */
-const pendingWaitMs = 2000;
 /** Keeps a key whose commit is really lost from waiting for its new holder's announcement. */
 const announcementWaitMs = 1500;
 /** Keeps a slow worker from delaying the choice among those that have answered. */
 const otherTakersWaitMs = 50;
 /** With this pace, a few clients do not take the whole time of a spread. */
 const paceMsMax = 10;
-const overdueText = `the handover has taken ${totalTimeoutMs / 1000} s`;
+const overdueText = `the handover has taken ${handoverMs / 1000} s`;
 
 /** @type {(failure: any) => string} */
 const textOf = (failure) => String(failure?.message ?? failure);
@@ -128,7 +123,7 @@ class Handover {
    */
   run(spreadMs = 0) {
     const memberCount = [...this.#keys.held.values()].reduce((sum, { members }) => sum + members.size, 1);
-    this.#paceMs = Math.min(paceMsMax, Math.min(spreadMs, totalTimeoutMs / 2) / memberCount);
+    this.#paceMs = Math.min(paceMsMax, Math.min(spreadMs, handoverMs / 2) / memberCount);
     this.#keys.setStopping(true);
     return (this.running ??= (this.#affinity.rules.save ? this.#handOverAll() : this.#drain()).then((handedOver) => {
       this.running = undefined;
@@ -169,7 +164,7 @@ class Handover {
   }
 
   async #handOverAll() {
-    this.#deadline = performance.now() + totalTimeoutMs;
+    this.#deadline = performance.now() + handoverMs;
     /** @type {Map<HeldKey, string>} */
     const problems = new Map();
     const triedEntries = new Set();
@@ -195,7 +190,7 @@ class Handover {
           }
         }
       }));
-      await this.#progress.until(() => this.#incoming.size === 0, answerTimeoutMs);
+      await this.#progress.until(() => this.#incoming.size === 0, takerAnswerMs);
     } while (untriedEntries().length > 0);
     this.#entriesByRouter = undefined;
     this.#copiedEntries.clear();
@@ -221,8 +216,8 @@ class Handover {
 
   /** @type {(worker: string, note: object) => Promise<any>} resolves to nothing if the worker is lost, or the time is up */
   async #ask(worker, note) {
-    const answer = await this.#workers.ask(worker, note, Math.max(this.#remainingMs, answerTimeoutMs));
-    if (answer === undefined && !this.#workers.hasStopped(worker)) this.#searchDeadline = performance.now() + answerTimeoutMs;
+    const answer = await this.#workers.ask(worker, note, Math.max(this.#remainingMs, takerAnswerMs));
+    if (answer === undefined && !this.#workers.hasStopped(worker)) this.#searchDeadline = performance.now() + takerAnswerMs;
     return answer;
   }
 
@@ -303,7 +298,7 @@ class Handover {
     keys.pause(entry);
     await nextTurn();
     await Promise.all([keys.until([entry], () => !entry.hasMember(({ isRequest }) => isRequest), streamWaitMs),
-      keys.until([entry], () => !entry.hasMember((member) => member.isPending()), pendingWaitMs)]);
+      keys.until([entry], () => !entry.hasMember((member) => member.isPending()), pendingWorkMs)]);
     await nextTurn(); // Socket.IO calls a handler some ticks after its middleware.
     if (!keys.isHeld(entry)) return {};
     const value = await this.#save(entry);
@@ -363,7 +358,7 @@ class Handover {
       const pendingAnswer = this.#ask(worker, { kind: 'restore', key, value }).then((answer) => ({ answer }));
       const hasOtherTaker = () => [...this.#takers.keys()].some((id) => id !== worker && !failedWorkers.has(id));
       let result;
-      do result = await within(pendingAnswer, answerTimeoutMs); while (!result && !hasOtherTaker());
+      do result = await within(pendingAnswer, takerAnswerMs); while (!result && !hasOtherTaker());
       this.#sendingBytes -= value.length;
       this.#progress.notify();
       if (result?.answer === '') return worker;
