@@ -8,7 +8,8 @@ const { runInWorkers } = require('../workers/primary.cjs');
 const { createSite } = require('./site.cjs');
 require('./rules.cjs');
 
-const retirement = settings.retires && require('../../../gateway/npm_package/lib/process/retirement.cjs');
+const retirement = settings.retires && require('../../../gateway/npm_package/lib/process/stop.cjs');
+if (retirement) retirement.listeners.watch();
 
 const databaseMs = 50;
 const games = new Map();

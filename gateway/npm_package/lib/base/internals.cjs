@@ -186,8 +186,8 @@ function dropEvent(socket, event) {
  */
 
 /**
- * Passes the packets of each session that has a `router` through that router; see affinity/sockets/session_router.cjs. Throws if the
- * release lacks a method for that.
+ * Passes the packets of each session that has a `router` through that router; see affinity/sockets/session_router.cjs. Throws if
+ * the release lacks a method for that.
  * @param {Release} release
  * @param {AffinityHooks} hooks
  */

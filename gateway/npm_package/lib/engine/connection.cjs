@@ -98,7 +98,7 @@ class Connection extends EventEmitter {
   onTraffic;
   /** The batch of the link that tells the child of the session's first socket. From then on, the child may send it events. */
   firstBatchNumber = Infinity;
-  /** @type {import('../affinity/sockets/session_router.cjs').SessionRouter | undefined} exists if the server has rules of affinity */
+  /** @type {import('../affinity/sockets/session_router.cjs').SessionRouter | undefined} exists with rules of affinity */
   router;
   #number;
   /** The session's key in `engine.clients`. Requests with a guest's id are for another worker, and must not find the guest. */

@@ -32,7 +32,7 @@ const isFromProxy = ({ headers }) => !/keep-alive/i.test(headers.connection ?? '
 /** @param {any} response */
 const isEventStream = (response) => /^content-type: *text\/event-stream/im.test(response._header ?? '');
 
-/** Knows all servers that listen through the primary, and their HTTP connections. Make it before the first server listens. */
+/** Knows all servers that listen through the primary, and their HTTP connections. */
 class SharedListeners {
   /** @type {Set<net.Server>} */
   #servers = new Set();
@@ -42,7 +42,8 @@ class SharedListeners {
   #sessions = new Set();
   #hasLeft = false;
 
-  constructor() {
+  /** Call it before the first server listens. */
+  watch() {
     if (!isWorker) return;
     wrap(cluster, '_getServer', (_, getServer, args) => {
       if (args[0] instanceof net.Server && !this.#servers.has(args[0])) this.#addServer(args[0]);
@@ -81,6 +82,11 @@ class SharedListeners {
   get idleSockets() {
     return [...this.#responses].filter(([socket, { writableFinished, req }]) => socket.parser && writableFinished && req.complete)
       .map(([socket]) => socket);
+  }
+
+  /** @param {(socket: net.Socket) => boolean} isSpared */
+  closeIdle(isSpared) {
+    for (const socket of this.idleSockets) if (!isSpared(socket)) socket.destroy();
   }
 
   /** @type {(socket: net.Socket) => boolean} */

@@ -9,18 +9,15 @@ const { constants } = require('node:os');
 const { setImmediate, setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
 const { isUnderRun, isWorker } = require('./groups.cjs');
+const { afterHandovers, onStopSignal, runningChildren } = require('./stop.cjs');
+const { awaitsChild, needsListener } = require('./stop_state.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { progressListeners, watchRequests } = require('../base/progress.cjs');
 const { flushWarnings } = require('../base/warnings.cjs');
 const { abortSiblingLinks } = require('../child/link.cjs');
-const { repeatedSignalMs, stuckMs } = require('../base/timeouts.cjs');
+const { stuckMs } = require('../base/timeouts.cjs');
 
-/**
- * Each running child, with its integration while it serves clients.
- * @type {Map<import('../server/child.cjs').Child, import('../integration.cjs').Integration | undefined>}
- */
-const runningChildren = new Map();
 /** @type {NodeJS.Signals[]} */
 const signals = ['SIGTERM', 'SIGINT'];
 /**
@@ -64,8 +61,6 @@ async function closeWorker(io, close, [done]) {
   done?.(failure);
 }
 
-// A container ends with its first process, so that process waits. A worker waits only if its child has sessions to hand over,
-// or if its primary is that first process or `gossamer run`, which leaves no process behind.
 function finish() {
   hasFinished = true;
   abortSiblingLinks();
@@ -75,8 +70,8 @@ function finish() {
     for (const { socket } of child.sockets.values()) integration?.recovery?.save(socket);
     child.closeAtExit();
   }
-  const alwaysWaits = !isWorker || process.ppid === 1 || isUnderRun();
-  for (const child of runningChildren.keys()) if (alwaysWaits || child.hasRecovery) child.reapAtExit();
+  const facts = { isWorker, hasFirstProcessAsPrimary: process.ppid === 1, isUnderRun: isUnderRun() };
+  for (const child of runningChildren.keys()) if (awaitsChild({ ...facts, hasRecovery: child.hasRecovery })) child.reapAtExit();
   runningChildren.clear();
   flushWarnings();
 }
@@ -148,15 +143,13 @@ function onSignal(signal) {
  * of each signal, and lets Node remove it before the others run. Packages such as signal-exit end the process only if theirs is
  * the only listener, so they must not count ours.
  *
- * With a listener, a signal no longer ends a process whose event loop hangs. So `onSignal` listens only while there is something
- * to hand over, and `guard` ends such a process unless the application has a listener too.
+ * While `onSignal` listens, `guard` ends a process whose event loop hangs, unless the application has a listener too.
  */
 function updateListeners() {
   if (hasFinished) return;
   process.off('exit', finish).on('exit', finish);
-  // A slow peer can keep emits in this process. The listener stays after such a backlog, because its removal could lose a signal.
-  const mustFinish = [...runningChildren].some(([child, integration]) => child.hasCluster
-    && (child.link.hasHadBacklog || (integration && (child.hasRecovery || integration.affinity))));
+  const mustFinish = [...runningChildren].some(([{ hasCluster, hasRecovery, link: { hasHadBacklog } }, integration]) =>
+    needsListener({ hasCluster, hasHadBacklog, keepsState: Boolean(integration && (hasRecovery || integration.affinity)) }));
   for (const signal of signals) {
     const listeners = process.listeners(signal);
     const ownCount = listeners.findIndex((listener) => !(ownKey in listener));
@@ -196,15 +189,6 @@ function watchProcess() {
   });
 }
 
-const servingIntegrations = () => [...runningChildren.values()].flatMap((integration) => integration ?? []);
-
-/** @type {(done: () => void) => boolean} returns false, and never calls `done`, if no server has keys to wait for */
-function afterHandovers(done) {
-  const handovers = servingIntegrations().flatMap(({ affinity }) => affinity?.handover.beforeStop() ?? []);
-  if (handovers.length > 0) Promise.all(handovers).then(() => setImmediate(done));
-  return handovers.length > 0;
-}
-
 /**
  * Makes the listeners of a signal wait until the keys of affinity are handed over, because many of them exit at once. The event
  * `disconnect` of a worker waits too, because Node exits at that event if the primary has ended.
@@ -212,22 +196,19 @@ function afterHandovers(done) {
 function delayStops() {
   if (delaysStops) return;
   delaysStops = true;
-  /** @type {number | undefined} */
-  let waitingSince;
   wrap(process, 'emit', (_, emit, args) => {
     const [name] = args;
     const emitNow = () => emit.apply(process, args);
     if ((name === 'disconnect' && isWorker) || isStopMessage(args)) return afterHandovers(emitNow) || emitNow();
     if (!signals.includes(name)) return emitNow();
-    if (waitingSince !== undefined) return performance.now() < waitingSince + repeatedSignalMs || emitNow();
-    const isDelayed = afterHandovers(() => {
-      waitingSince = -Infinity;
-      if (!emitNow()) process.kill(process.pid, name);
+    let [isDelayed, isHeard] = [false, /** @type {unknown} */ (undefined)];
+    onStopSignal(() => {
+      isHeard = emitNow();
+      if (isDelayed && !isHeard) process.kill(process.pid, name);
     });
-    if (!isDelayed) return emitNow();
-    guard(name, 0);
-    waitingSince = performance.now();
-    return true;
+    isDelayed = isHeard === undefined;
+    if (isDelayed) guard(name, 0);
+    return isHeard ?? true;
   });
   // Node binds `process.emit` when a signal gets its first listener.
   for (const signal of signals) {
@@ -253,6 +234,5 @@ function removeChild(child) {
 }
 
 module.exports = {
-  addChild, closeWorker, delayStops, isEnding: () => hasFinished, isHandlingSignal, removeChild, servingIntegrations,
-  updateListeners, watchProcess,
+  addChild, closeWorker, delayStops, isEnding: () => hasFinished, isHandlingSignal, removeChild, updateListeners, watchProcess,
 };

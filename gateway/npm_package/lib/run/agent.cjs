@@ -12,7 +12,7 @@ const { progressListeners } = require('../base/progress.cjs');
 const { withCode } = require('../base/warnings.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, noteRun } = require('../process/groups.cjs');
-const { retire, servingState } = require('../process/retirement.cjs');
+const { listeners, retire, servingState } = require('../process/stop.cjs');
 const { groupSignalMs, reportMs, spreadMs } = require('../base/timeouts.cjs');
 
 /** The time for a handover after the primary was killed. */
@@ -103,6 +103,7 @@ function watchErrors() {
 
 if (isMainThread && cluster.isWorker) {
   noteRun();
+  listeners.watch();
   const position = process.execArgv.indexOf(__filename);
   if (position > 0) process.execArgv.splice(position - 1, 2); // The application's own processes inherit these flags.
   cluster.fork = cluster.setupPrimary = cluster.setupMaster = () => {

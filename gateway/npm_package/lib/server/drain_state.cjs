@@ -59,7 +59,8 @@ class DrainState {
     const isAwaited = awaitsKeys && (isNeeded || (hasRequests && now < this.#startedAt + requestsWaitMs));
     if (now >= this.#deadline || (keylessCount === 0 && !isAwaited)) return { leavers: [] };
     this.#busySince = new Map(busyClients.map((client) => [client, this.#busySince.get(client) ?? now]));
-    const overdueClients = busyClients.filter((client) => !awaitsKeys || now >= Number(this.#busySince.get(client)) + busyClientMs);
+    const overdueClients = busyClients
+      .filter((client) => !awaitsKeys || now >= Number(this.#busySince.get(client)) + busyClientMs);
     const candidates = [...quietClients, ...overdueClients];
     this.#clientsPerMs = Math.max(this.#clientsPerMs, keylessCount / this.#spreadMs);
     const leavers = candidates.splice(0, Math.ceil(this.#clientsPerMs * (now - (this.#backlogAt ?? now - stepMs))));

@@ -361,8 +361,8 @@ class Entrance {
   /**
    * Runs the application's checks on the handshake of a client whose socket moves here.
    * @param {RequestCopy} copy
-   * @param {(handshake?: import('../../engine/connection.cjs').Handshake) => void} done gets nothing after a refusal. It runs in the
-   *   async context that the middleware has made.
+   * @param {(handshake?: import('../../engine/connection.cjs').Handshake) => void} done gets nothing after a refusal. It runs in
+   *   the async context that the middleware has made.
    */
   repeatHandshake(copy, done) {
     const socket = new RemoteSocket(copy.connection);

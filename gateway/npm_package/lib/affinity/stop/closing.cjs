@@ -4,6 +4,7 @@
 // would load stale copies. So the closed server keeps its keys, and their traffic waits at the fronts.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
+const { childAfterClose } = require('../../process/stop_state.cjs');
 const { warn } = require('../../base/warnings.cjs');
 const { closedKeysMs } = require('../../base/timeouts.cjs');
 
@@ -28,9 +29,12 @@ class Closing {
   begin(engine) {
     const { keys, workers } = this.#affinity;
     const { engines } = this.#lifetime;
-    // `io.engine.close()` alone only closes the clients. The HTTP server closes the engine again when it ends.
-    if (!keys.isStopping && engines.size === 1 && engines.get(engine)?.listening && workers.child?.hasCluster) return;
-    if (!keys.isStopping || engines.size > 1 || !engines.has(engine)) return this.#lifetime.close(engine);
+    const verdict = childAfterClose({
+      isStopping: keys.isStopping, isLastEngine: engines.size === 1 && engines.has(engine),
+      isListening: Boolean(engines.get(engine)?.listening), hasCluster: Boolean(workers.child?.hasCluster),
+    });
+    if (verdict === 'serve') return;
+    if (verdict === 'close') return this.#lifetime.close(engine);
     if (!this.engine) {
       this.engine = engine;
       keys.close();

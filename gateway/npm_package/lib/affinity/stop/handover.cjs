@@ -16,6 +16,7 @@ const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promi
 const { unpack } = require('../../base/values.cjs');
 const { packState } = require('../keys/saved_state.cjs');
 const { Condition, within } = require('../keys/waits.cjs');
+const { awaitsKeys } = require('../../process/stop_state.cjs');
 const { warn } = require('../../base/warnings.cjs');
 const { handoverMs, pendingWorkMs, takerAnswerMs } = require('../../base/timeouts.cjs');
 
@@ -95,12 +96,19 @@ class Handover {
     });
   }
 
+  /** True if a stop must wait for `run`. */
+  get isAwaited() {
+    const { drain, rules: { save, drainMs } } = this.#affinity;
+    return Boolean(this.#workers.child?.hasCluster) && awaitsKeys({
+      isHandingOver: Boolean(this.running), saves: Boolean(save), keyCount: this.#keys.held.size + this.#incoming.size, drainMs,
+      isDraining: drain.isRunning, isDrained: drain.isOver,
+    });
+  }
+
   /** @returns {Promise<unknown> | undefined} like `run`, but nothing if there is nothing to wait for */
   beforeStop() {
-    const { drain, rules: { save, drainMs } } = this.#affinity;
+    if (this.isAwaited) return this.run().then(() => this.warnOfEndingKeys());
     if (!this.#workers.child?.hasCluster) return undefined;
-    const hasWork = save ? this.#keys.held.size + this.#incoming.size > 0 : drain.isRunning || (drainMs && !drain.isOver);
-    if (this.running || hasWork) return this.run().then(() => this.warnOfEndingKeys());
     this.#keys.setStopping(true);
     this.warnOfEndingKeys();
     return undefined;
