@@ -17,7 +17,7 @@ import { Client, NodeStage, each, fileAt, linked, polling, range, staged, websoc
 import { folderVariables } from '../workers/stage.mjs';
 
 export const script = fileAt('../affinity/game.cjs');
-export const rules = fileAt('../affinity/keys/rules.cjs');
+export const rules = fileAt('../affinity/rules.cjs');
 export const layouts = Object.entries({ 'on one host': {}, 'between hosts': { hasHosts: true } });
 /** For cases that take too long to run twice in CI. */
 export const costlyLayouts = process.env.ALL_LAYOUTS === '1' ? layouts : layouts.slice(0, 1);
