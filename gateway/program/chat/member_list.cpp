@@ -2,6 +2,7 @@
 #include "member_list.hpp"
 
 #include <algorithm>
+#include <boost/describe/class.hpp>
 #include <chrono>
 #include <gossamer/cluster.hpp>
 #include <string>
