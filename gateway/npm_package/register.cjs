@@ -13,6 +13,9 @@ const { warn } = require('./lib/base/warnings.cjs');
 
 /** @param {NodeJS.Module | undefined} loadedModule */
 function prepare(loadedModule) {
+  if (/\bexpress-session[\\/]index\.js$/.test(loadedModule?.filename ?? '')) {
+    require('./lib/process/memory_store.cjs').watchMemoryStore(loadedModule?.exports.MemoryStore);
+  }
   const version = versionOf(loadedModule);
   if (!loadedModule || !version) return;
   noteSocketIo();

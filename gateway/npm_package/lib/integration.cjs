@@ -17,6 +17,7 @@ const { Recovery } = require('./adapter/recovery.cjs');
 const { remindOfBroadcasts } = require('./process/reminder.cjs');
 const { flagsOf, logsInfo } = require('./child/settings.cjs');
 const { closeWorker, watchProcess } = require('./process/shutdown.cjs');
+const { workHooks } = require('./process/work.cjs');
 const { nameOfNamespace, pack, unpack } = require('./base/values.cjs');
 const { OldPeers } = require('./adapter/wrapped_adapter.cjs');
 const { warn, withCode } = require('./base/warnings.cjs');
@@ -91,7 +92,7 @@ class Integration {
     this.lifetime = new Lifetime(this, program);
     this.#Adapter = adapterClass(release.defaultAdapters[0], this);
     integrations.set(io, this);
-    patchClasses(release, classHooks);
+    patchClasses(release, classHooks, workHooks);
     watchProcess();
     if (release.defaultAdapters.includes(io.adapter())) this.#installAdapter();
     wrap(io, 'bind', (_, bind, args) => {
@@ -160,6 +161,17 @@ class Integration {
   /** The child that has this server's clients, if any. */
   get servingChild() {
     return this.lifetime.serves ? this.lifetime.child : undefined;
+  }
+
+  /** The polls and piped WebSockets that pass through this process. With rules, the drain waits for those that matter. */
+  get carriedCount() {
+    const child = this.servingChild;
+    return child ? child.waitingRequests.count + (this.affinity ? 0 : child.upgrades.pipeCount) : 0;
+  }
+
+  /** Tells the child whether this worker takes new clients, which decides on its readiness. With rules, the keys say so. */
+  reportReadiness() {
+    if (!this.affinity) this.servingChild?.link.toChild.serveKeys(0, this.drain.isStopping || this.lifetime.hasLostPort);
   }
 
   /**
@@ -237,6 +249,13 @@ class Integration {
     server.prependListener('listening', () => {
       if (!lifetime.engines.has(engine)) lifetime.open(engine, server);
       lifetime.onListening();
+      this.reportReadiness();
+    });
+    // The event `close` waits for the last WebSocket.
+    wrap(server, 'close', (_, close, args) => {
+      const result = close.apply(server, args);
+      this.reportReadiness();
+      return result;
     });
     if (!server.listening) return;
     // The child starts in the next tick, because the application may still set its adapter.

@@ -4,15 +4,17 @@ import { test } from 'node:test';
 import { DrainState } from '../lib/server/drain_state.cjs';
 
 /** Runs a drain with a spread of 2 s. Returns its length, and the most clients that one step has closed. */
-function simulate({ quietCount = 0, busyCount = 0, keysMs = 60_000, limitMs = Infinity, ...facts }) {
+function simulate({ quietCount = 0, busyCount = 0, leavingCount = 0, keysMs = 60_000, limitMs = Infinity, ...facts }) {
   const state = new DrainState(2000, 0);
-  const [quiet, busy] = [quietCount, busyCount].map((length) => new Set(Array.from({ length }, () => ({}))));
-  state.limitKeys(keysMs);
+  const [quiet, busy, leaving] = [quietCount, busyCount, leavingCount]
+    .map((length) => new Set(Array.from({ length }, () => ({}))));
+  state.limitWaits(keysMs, 60_000);
   state.limit(limitMs);
   for (let now = 0, peakCount = 0; now < 100_000;) {
-    const { leavers, waitMs } = state.step({ quietClients: [...quiet], busyClients: [...busy], ...facts }, now);
+    const clients = { quietClients: [...quiet], busyClients: [...busy], leavingClients: [...leaving] };
+    const { leavers, waitMs } = state.step({ ...clients, ...facts }, now);
     if (waitMs === undefined) return [now, peakCount];
-    for (const client of leavers) assert.ok(quiet.delete(client) || busy.delete(client));
+    for (const client of leavers) assert.ok(quiet.delete(client) || busy.delete(client) || leaving.delete(client));
     peakCount = Math.max(peakCount, leavers.length);
     now += waitMs;
   }
@@ -25,7 +27,7 @@ for (const [name, situation, expected] of [
   ['many clients leave evenly', { quietCount: 10_000 }, [2000, 500]],
   ['they do so even if keys get no time', { quietCount: 5000, busyCount: 5000, isNeeded: true, keysMs: 0 }, [2000, 500]],
   ['a busy client gets 5 s', { busyCount: 1 }, [5100, 1]],
-  ['a request gets 30 s', { hasRequests: true }, [30_000, 0]],
+  ['clients with work get all the time, and then leave evenly', { leavingCount: 1000 }, [62_000, 50]],
   ['a key gets all the time', { isNeeded: true }, [60_000, 0]],
   ['the limit of a stop ends every wait', { busyCount: 1, isNeeded: true, limitMs: 250 }, [250, 0]],
 ]) test(name, () => assert.deepEqual(simulate(situation), expected));

@@ -1,15 +1,23 @@
 // The command lines of `run` and `reload`, and the default number of workers.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseReload, parseRun } from '../lib/run/arguments.cjs';
+import { hintsFor, parseReload, parseRun } from '../lib/run/arguments.cjs';
 import { usableCores } from '../lib/run/cores.cjs';
 
 it('run tells its own flag from those of Node and of the application', () => {
   assert.deepEqual(parseRun('-r a --workers=3 --inspect b.js --workers 4'.split(' ')),
     { workerCount: 3, flags: ['-r', 'a', '--inspect'], script: 'b.js', args: ['--workers', '4'] });
-  for (const line of ['', '--workers a.js', '--workers 0 a.js', '--workers 1.5 a.js', '--watch a.js', '-r a.js']) {
+  for (const line of ['', '--workers a.js', '--workers 0 a.js', '--workers 1.5 a.js', '--watch a.js', '-r a.js',
+    '--drain 5 a.js', '--stop-first=1 a.js', '-i 4 a.js']) {
     assert.throws(() => parseRun(line.split(' ')), Error, line);
   }
+});
+
+it('run names the settings that it does not obey', () => {
+  const hintsOf = (line, WEB_CONCURRENCY) => hintsFor(parseRun(line.split(' ')), 4, { WEB_CONCURRENCY }).join();
+  assert.match(hintsOf('a.js', '1'), /^WEB_CONCURRENCY .* --workers/);
+  assert.match(hintsOf('a.js --wait-ready --workers=2'), /^--wait-ready stands behind .*,--workers stands behind/);
+  for (const args of [['a.js', '4'], ['a.js', ''], ['--workers 4 a.js --workers 2', '1']]) assert.equal(hintsOf(...args), '');
 });
 
 it('reload needs a unit for each duration but 0', () => {

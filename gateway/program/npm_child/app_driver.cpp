@@ -107,6 +107,7 @@ bool app_driver::await_piped_output() {
 std::string app_driver::obstacle() const {
   if (stall_.load() > stall_max) return std::string(hang_obstacle);
   if (affinity_ && affinity_->is_stopping()) return std::string(handover_obstacle);
+  if (is_leaving_) return std::string(leaving_obstacle);
   // The application answers once a second, so the first second is no sign of a fault.
   if (silence_.load() - seconds(1) >= metrics_.inputs().lane_hangs_after)
     return "the application's event loop is blocked";
@@ -129,6 +130,9 @@ void app_driver::on_message(from_app::message& message) {
           (void)::eventfd_write(retired_.get(), 1);
         } else if constexpr (std::same_as<Kind, from_app::credentials>) {
           take_credentials(content);
+        } else if constexpr (std::same_as<Kind, from_app::serve_keys>) {
+          is_leaving_ = content.is_stopping;
+          if (affinity_) affinity_->execute(content);
         } else if constexpr (requires(app_affinity part) { part.execute(content); }) {
           if (affinity_) affinity_->execute(content);
         } else {

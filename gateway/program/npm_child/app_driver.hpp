@@ -79,6 +79,7 @@ class app_driver final : private app_link::receiver, private detail::room_writer
   /// The time since the last report of progress. Other messages do not count, because a handler
   /// that never returns may still emit.
   std::atomic<seconds> stall_{};
+  std::atomic<bool> is_leaving_{false};  // True while the application takes no new clients.
   std::uint64_t retire_number_ = 0;
   bool serves_;
   event_parts& parts_;

@@ -131,7 +131,9 @@ void send_metrics(const std::vector<worker_report>& reports, http::responder& re
 
 void send_readiness(const std::vector<worker_report>& reports, http::responder& response) {
   ops::readiness readiness{reports.empty() ? "no worker serves" : ""};
-  const auto stays = [](const auto& report) { return report.obstacle() != handover_obstacle; };
+  const auto stays = [](const auto& report) {
+    return report.obstacle() != handover_obstacle && report.obstacle() != leaving_obstacle;
+  };
   const bool has_staying_worker = std::ranges::any_of(reports, stays);
   for (const worker_report& report : reports) {
     if (has_staying_worker && !stays(report)) continue;

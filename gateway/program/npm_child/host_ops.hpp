@@ -23,8 +23,9 @@
 
 namespace gossamer::npm_child {
 
-/// A worker that is unready for this reason leaves its host ready, as long as another worker stays.
+/// A worker that is unready for these reasons leaves its host ready, as long as another one stays.
 inline constexpr std::string_view handover_obstacle = "the worker gives its keys away";
+inline constexpr std::string_view leaving_obstacle = "the worker no longer listens";
 /// A worker that is unready for this reason also makes /healthz fail.
 inline constexpr std::string_view hang_obstacle =
     "the application's event loop is blocked for good";

@@ -424,6 +424,7 @@ struct refusal {
 // its node's id.
 
 /// Says that the application has named the keys that it already holds, or that it is stopping.
+/// An application without rules sends it too, when it stops or has closed its port.
 struct serve_keys {
   std::uint32_t keys_max = 0;
   bool is_stopping = false;

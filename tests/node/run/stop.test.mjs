@@ -28,7 +28,7 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
     const site = await new Site(t, {}, rules).run(['--workers=1', 'app.cjs']);
     await site.connect({ game: 'a' });
     assert.match(await site.reload(), /^0 /);
-    site.write('console.log("never listens")');
+    site.write('console.log("never listens"); setInterval(() => {}, 1000)');
     const result = site.reload();
     await site.app.says('never listens');
     const pids = everyProcess(site.app.pid);

@@ -24,7 +24,8 @@ const { withCode } = require('./warnings.cjs');
 const privateMembers = {
   Server: ['_adapter', '_nsps', '_parser', 'encoder', 'eio', 'httpServer', 'opts', 'parentNsps'],
   Namespace: ['_createSocket', '_onServerSideEmit'],
-  Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'acks', 'notifyOutgoingListeners', 'onack'],
+  Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'ack', 'acks', 'emitReserved', 'emitUntyped', 'fns',
+    'notifyOutgoingListeners', 'onack', 'onevent', 'run'],
   Client: ['decoder', 'writeToEngine'],
   Adapter: ['apply', 'encoder'],
   BroadcastOperator: ['adapter', 'exceptRooms', 'flags', 'rooms'],
@@ -135,8 +136,9 @@ function onConstruction(prototype, prepare) {
  * Changes the classes of a release, unless that has been done.
  * @param {Release} release
  * @param {ClassHooks} hooks
+ * @param {WorkHooks} workHooks
  */
-function patchClasses({ prototypes }, hooks) {
+function patchClasses({ prototypes }, hooks, workHooks) {
   if (patchedPrototypes.has(prototypes.Socket)) return;
   patchedPrototypes.add(prototypes.Socket);
   wrap(prototypes.Namespace, '_createSocket', (nsp, create, [client, auth]) =>
@@ -159,6 +161,86 @@ function patchClasses({ prototypes }, hooks) {
   wrap(prototypes.BroadcastOperator, 'emit', (operator, emit, args) =>
     (typeof args[args.length - 1] === 'function' ? hooks.emitWithAck(operator, emit, args) : emit.apply(operator, args)));
   hooks.interceptWrites(prototypes.Client, 'writeToEngine');
+  watchEvents(prototypes.Socket, workHooks);
+  watchHandlers(prototypes, workHooks);
+}
+
+/**
+ * @typedef {object} WorkHooks They get only sessions of gossamer, which have the field `work`.
+ * @property {(conn: Socket['conn']) => boolean} admits is false if the client's event must not run
+ * @property {(conn: Socket['conn']) => () => void} begin notes an owed ack or a running middleware, and returns its end
+ * @property {(conn: Socket['conn'], handler: Function, result: unknown) => void} noteResult
+ */
+
+/**
+ * These methods run for each event, so they do without `wrap`, whose shared code V8 cannot inline.
+ * @type {(Socket: any, hooks: WorkHooks) => void}
+ */
+function watchEvents(Socket, hooks) {
+  const { ack, onevent, run } = Socket;
+  Socket.onevent = /** @this {any} */ function (/** @type {unknown} */ packet) {
+    const { conn, _anyListeners: listeners } = this;
+    if (conn.work === undefined) return onevent.call(this, packet);
+    if (!hooks.admits(conn)) return undefined;
+    if (!listeners?.length) return onevent.call(this, packet);
+    // Socket.IO copies the listeners of `onAny` before it calls them, so only that copy is watched.
+    const watch = (/** @type {Function} */ listener) => (/** @type {unknown[]} */ ...event) =>
+      hooks.noteResult(conn, listener, listener.apply(this, event));
+    this._anyListeners = Object.assign([...listeners], { slice: () => (this._anyListeners = listeners).map(watch) });
+    return onevent.call(this, packet);
+  };
+  Socket.ack = function (/** @type {number} */ id) {
+    const send = ack.call(this, id);
+    if (this.conn.work === undefined) return send;
+    const end = hooks.begin(this.conn);
+    return (/** @type {unknown[]} */ ...args) => {
+      end();
+      send(...args);
+    };
+  };
+  Socket.run = function (/** @type {unknown[]} */ event, /** @type {(failure?: unknown) => void} */ done) {
+    if (this.fns.length === 0 || this.conn.work === undefined) return run.call(this, event, done);
+    const end = hooks.begin(this.conn);
+    return run.call(this, event, (/** @type {unknown} */ failure) => {
+      end();
+      done(failure);
+    });
+  };
+}
+
+/**
+ * An emitter drops the results of its listeners, so this calls those of sockets and of `connection` by itself.
+ * @type {(prototypes: Release['prototypes'], hooks: WorkHooks) => void}
+ */
+function watchHandlers({ Socket, Namespace }, hooks) {
+  /** @type {(emitter: any, conn: Socket['conn'], name: string, args: unknown[]) => boolean} */
+  function callListeners(emitter, conn, name, args) {
+    const listeners = emitter.rawListeners(name);
+    for (const listener of listeners) {
+      const result = listener.apply(emitter, args);
+      if (result !== undefined) hooks.noteResult(conn, listener, result);
+    }
+    return listeners.length > 0;
+  }
+  /** @type {(emitter: any, conn?: Socket['conn']) => boolean} Domains and `captureRejections` need Node's own method. */
+  const isWatched = (emitter, conn) => conn?.work !== undefined && !emitter.domain && !EventEmitter.captureRejections;
+  // Socket.IO calls this method by `super`, so it must be replaced in the base class.
+  const base = Object.getPrototypeOf(Socket);
+  const { emitUntyped, emitReserved } = base;
+  base.emitUntyped = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
+    const { conn } = this;
+    if (name === 'error' || !isWatched(this, conn)) return emitUntyped.call(this, name, ...args);
+    return callListeners(this, conn, name, args);
+  };
+  Socket.emitReserved = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
+    const { conn } = this;
+    if (!name.startsWith('disconnect') || !isWatched(this, conn)) return emitReserved.call(this, name, ...args);
+    return !conn.work?.isSilent && callListeners(this, conn, name, args);
+  };
+  Namespace.emitReserved = function (/** @type {string} */ name, /** @type {any[]} */ ...args) {
+    const conn = name.startsWith('connect') ? args[0].conn : undefined;
+    return isWatched(this, conn) ? callListeners(this, conn, name, args) : emitReserved.call(this, name, ...args);
+  };
 }
 
 /**

@@ -40,8 +40,14 @@ const timeouts = Object.freeze({
   busyClientMs: 5000,
   /** A client that was closed between two polls fetches its last events within this time. */
   lastPollMs: 2000,
-  /** This lets a slow handler answer, and the poll of another worker's idle client get its ping. */
-  requestsWaitMs: 30_000,
+  /** Some handlers never ack, and some middleware drops events. Without a pending promise, neither is awaited for longer. */
+  owedAckMs: 10_000,
+  /** A retiring worker without affinity has this time for its work, unless `reload --drain` says otherwise. */
+  drainMs: 60_000,
+  /** The same after SIGTERM, unless `run --drain` says otherwise. */
+  stopMs: 5000,
+  /** A connection that was accepted just before the worker left its port sends its request within this time. */
+  firstRequestMs: 250,
   /** Keeps the requests of a worker whose time is up from delaying it further. */
   lastRequestsMs: 2000,
   /** A proxy does not repeat a POST that meets a close, so it should close first. Most do so after 60 idle seconds. */
@@ -71,6 +77,8 @@ const timeouts = Object.freeze({
   handoverMs: 60_000,
 });
 
+const dockerKillMs = 10_000;
+
 /** @type {(reason: string, ...durations: number[]) => void} */
 const assertOrder = (reason, ...durations) => assert(durations.every((ms, i) => i === 0 || durations[i - 1] < ms), reason);
 
@@ -81,6 +89,10 @@ assertOrder('a stuck worker ends by itself before its primary kills it', timeout
 assertOrder('the primary does not kill a worker that waits for its child',
   timeouts.childExitMs + timeouts.readersMs, timeouts.hangMs);
 assertOrder("a client's last poll may come on a new connection", timeouts.keepAliveMs, timeouts.lastPollMs);
+assertOrder('the last busy client finishes its work within a drain',
+  timeouts.spreadMs + timeouts.busyClientMs + 2 * timeouts.owedAckMs, timeouts.drainMs);
+assertOrder('a stop leaves time for the last polls, and for the exit before Docker kills the container',
+  timeouts.firstRequestMs, timeouts.keepAliveMs, timeouts.stopMs / 2, timeouts.stopMs, dockerKillMs);
 assertOrder('a search outlasts a closed server that keeps the key', timeouts.closedKeysMs, timeouts.keySearchMs);
 assertOrder('a front outlasts the rule and the search of another worker',
   timeouts.ruleMs + timeouts.keySearchMs, timeouts.workerAnswerMs);

@@ -98,4 +98,7 @@ process.once('exit', () => {
   flushWarnings();
 });
 
-module.exports = { emitWarningsOn, flushWarnings, limitWarnings, refuseSetting, warn, warnOnce, withCode };
+/** @type {(count: number, noun: string) => string} */
+const counted = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+module.exports = { counted, emitWarningsOn, flushWarnings, limitWarnings, refuseSetting, warn, warnOnce, withCode };

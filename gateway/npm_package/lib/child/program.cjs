@@ -95,9 +95,19 @@ function findProgram() {
   return cachedProgram;
 }
 
+/** Returns nothing where gossamer cannot run. */
+function findAddon() {
+  try {
+    return process.platform === 'linux' ? findProgram().addon : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
 function commandEnvironment() {
-  const ownNames = ['GOSSAMER_AFFINITY', 'GOSSAMER_BROADCASTS', 'GOSSAMER_GROUP', 'GOSSAMER_HOST_OPS_LISTEN', 'GOSSAMER_PROGRAM'];
+  const ownNames = ['GOSSAMER_AFFINITY', 'GOSSAMER_BROADCASTS', 'GOSSAMER_GROUP', 'GOSSAMER_HOST_OPS_LISTEN', 'GOSSAMER_PROGRAM',
+    'GOSSAMER_WORKER_SLOT'];
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ownNames.includes(name)));
 }
 
@@ -150,4 +160,4 @@ function isAlive(pid) {
   }
 }
 
-module.exports = { commandEnvironment, findProgram, isAlive, programEnvironment, sendPair, socketPair };
+module.exports = { commandEnvironment, findAddon, findProgram, isAlive, programEnvironment, sendPair, socketPair };

@@ -100,6 +100,8 @@ class Connection extends EventEmitter {
   firstBatchNumber = Infinity;
   /** @type {import('../affinity/sockets/session_router.cjs').SessionRouter | undefined} exists with rules of affinity */
   router;
+  /** @type {import('../process/work.cjs').Work | null} what the application has begun for this client */
+  work = null;
   #number;
   /** The session's key in `engine.clients`. Requests with a guest's id are for another worker, and must not find the guest. */
   #clientKey;
@@ -145,6 +147,10 @@ class Connection extends EventEmitter {
 
   get number() {
     return this.#number;
+  }
+
+  get isPolling() {
+    return !this.#isWebSocket;
   }
 
   get transport() {

@@ -144,8 +144,9 @@ class Pipe {
     if (this.#usesLink || this.#isStalled || this.childSide.destroyed || this.childSide.readableLength > 0) return;
     try {
       this.write(Buffer.from(buffer.subarray(0, readSync(this.#fd, buffer))));
-    } catch {
-      // Nothing waits.
+    } catch (/** @type {any} */ failure) {
+      // The child has closed its end with unread input, or nothing waits.
+      if (failure.code !== 'ECONNRESET' && failure.code !== 'EAGAIN') throw failure;
     }
   }
 

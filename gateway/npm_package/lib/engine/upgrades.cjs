@@ -92,6 +92,11 @@ class Upgrades {
     return this.#siblings.named(socketName) !== undefined;
   }
 
+  /** The WebSockets whose bytes pass through this process. */
+  get pipeCount() {
+    return this.#pipes.size;
+  }
+
   /** The server has closed. Clients of other workers stay for as long as this process, but nothing waits for them. */
   onRetired() {
     this.#relayStandIn?.destroy();

@@ -2,9 +2,10 @@
 // sessions once the connections have gone, and would make the application's own later call fail.
 'use strict';
 const { subscribe } = require('node:diagnostics_channel');
+const { existsSync } = require('node:fs');
 const net = require('node:net');
 const { wrap } = require('../base/internals.cjs');
-const { cluster, isWorker } = require('./groups.cjs');
+const { cluster, isWorker, textOfAddress } = require('./groups.cjs');
 
 /** @param {any} server still counts as listening afterwards */
 function stopAccepting(server) {
@@ -29,13 +30,18 @@ function endKeepAlive(response) {
 const isFromProxy = ({ headers }) => !/keep-alive/i.test(headers.connection ?? '')
   || ['x-forwarded-for', 'x-real-ip', 'forwarded', 'via'].some((name) => name in headers);
 
+/** @param {any} response An upload can outlast its response. */
+const isOpen = ({ writableFinished, req }) => !writableFinished || !req.complete;
+
 /** @param {any} response */
-const isEventStream = (response) => /^content-type: *text\/event-stream/im.test(response._header ?? '');
+const isPoll = ({ req }) => /[?&]EIO=/.test(req.url);
 
 /** Knows all servers that listen through the primary, and their HTTP connections. */
 class SharedListeners {
   /** @type {Set<net.Server>} */
   #servers = new Set();
+  /** @type {WeakSet<net.Server>} */
+  #serversOnAnyPort = new WeakSet();
   /** @type {Map<any, any>} the latest response of each connection */
   #responses = new Map();
   /** @type {Set<import('node:http2').Http2Session>} */
@@ -47,6 +53,7 @@ class SharedListeners {
     if (!isWorker) return;
     wrap(cluster, '_getServer', (_, getServer, args) => {
       if (args[0] instanceof net.Server && !this.#servers.has(args[0])) this.#addServer(args[0]);
+      if (args[1].port === 0) this.#serversOnAnyPort.add(args[0]);
       return getServer.apply(cluster, args);
     });
     subscribe('http.server.request.start', (message) => this.#onRequest(message));
@@ -93,15 +100,25 @@ class SharedListeners {
   isOfProxy = (socket) => isFromProxy(this.#responses.get(socket).req);
 
   /** A response that has begun before `leave` has promised keep-alive too. */
-  get hasReusableProxyConnections() {
-    return [...this.#responses].some(([socket, response]) => socket.parser && isFromProxy(response.req)
-      && /^connection: *keep-alive/im.test(response._header ?? '') && (response.writableFinished || !isEventStream(response)));
+  get hasIdleProxies() {
+    return this.idleSockets
+      .some((socket) => this.isOfProxy(socket) && /^connection: *keep-alive/im.test(this.#responses.get(socket)._header ?? ''));
   }
 
-  /** An event stream does not count, because only the application's stop ends it. */
+  /** The open requests, apart from the polls of Engine.IO. A connection of HTTP/2 counts as one. */
+  get requestCount() {
+    return this.#sessions.size + [...this.#responses.values()].filter((response) => isOpen(response) && !isPoll(response)).length;
+  }
+
   get hasRequests() {
-    return this.#sessions.size > 0 || [...this.#responses.values()]
-      .some((response) => !response.writableFinished && !isEventStream(response));
+    return this.#sessions.size > 0 || [...this.#responses.values()].some(isOpen);
+  }
+
+  /** The addresses that answer, without those whose port the system has chosen. An application may delete a socket's file. */
+  get addresses() {
+    return [...this.#servers].filter((server) => server.listening && !this.#serversOnAnyPort.has(server))
+      .flatMap((server) => server.address() ?? [])
+      .filter((address) => typeof address !== 'string' || address.startsWith('\0') || existsSync(address)).map(textOfAddress);
   }
 }
 

@@ -1,18 +1,18 @@
 // Lets the children finish when this process ends, so that the last events arrive and the sessions move to other nodes.
 //
 // A signal without a listener would end the process before it has saved the data of its sockets. So this file listens while there
-// are sessions or keys to hand over, and then lets the signal take its course. The data is saved only when the process really
-// ends, because the application could change it until then.
+// is something to finish, and then lets the signal take its course. The data is saved only when the process really ends, because
+// the application could change it until then.
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { constants } = require('node:os');
 const { setImmediate, setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
 const { isUnderRun, isWorker } = require('./groups.cjs');
-const { afterHandovers, onStopSignal, runningChildren } = require('./stop.cjs');
+const { afterHandovers, onStopSignal, ownKey, reportLosses, runningChildren } = require('./stop.cjs');
 const { awaitsChild, needsListener } = require('./stop_state.cjs');
 const { wrap } = require('../base/internals.cjs');
-const { findProgram } = require('../child/program.cjs');
+const { findAddon } = require('../child/program.cjs');
 const { progressListeners, watchRequests } = require('../base/progress.cjs');
 const { flushWarnings } = require('../base/warnings.cjs');
 const { abortSiblingLinks } = require('../child/link.cjs');
@@ -29,8 +29,6 @@ const handledSignals = new Set();
 const guardedSignals = new Set();
 /** Keeps a primary that hangs from delaying a worker's exit. */
 const primaryWaitMs = 1000;
-/** Marks the listeners of all copies of this package, which are not those of the application. */
-const ownKey = Symbol.for('socket.io-gossamer');
 /** @type {AsyncLocalStorage<boolean>} */
 const signalContext = new AsyncLocalStorage();
 const isUnderPm2 = process.env.pm_id !== undefined;
@@ -44,7 +42,7 @@ let delaysStops = false;
  * The primary does not acknowledge that message, so this polls the channel for unread bytes.
  */
 async function returnConnections() {
-  const isUnread = () => process.connected && findProgram().addon.unread(Reflect.get(process.channel ?? {}, 'fd') ?? -1) > 0;
+  const isUnread = () => process.connected && Number(findAddon()?.unread(Reflect.get(process.channel ?? {}, 'fd') ?? -1)) > 0;
   for (let waitedMs = 0; waitedMs < primaryWaitMs && isUnread(); waitedMs++) {
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
@@ -73,6 +71,7 @@ function finish() {
   const facts = { isWorker, hasFirstProcessAsPrimary: process.ppid === 1, isUnderRun: isUnderRun() };
   for (const child of runningChildren.keys()) if (awaitsChild({ ...facts, hasRecovery: child.hasRecovery })) child.reapAtExit();
   runningChildren.clear();
+  reportLosses(false);
   flushWarnings();
 }
 
@@ -100,7 +99,7 @@ function finishIfRaisedAgain(signal) {
 function guard(signal, seconds) {
   if (seconds > 0) guardedSignals.add(signal);
   else guardedSignals.delete(signal);
-  if (isMainThread) findProgram().addon.guard(constants.signals[signal], seconds);
+  if (isMainThread) findAddon()?.guard(constants.signals[signal], seconds);
 }
 
 /** A signal waits for the end of the turn, so a worker with a backlog needs more time. */
@@ -148,9 +147,10 @@ function onSignal(signal) {
 function updateListeners() {
   if (hasFinished) return;
   process.off('exit', finish).on('exit', finish);
-  const mustFinish = [...runningChildren].some(([{ hasCluster, hasRecovery, link: { hasHadBacklog } }, integration]) =>
+  const hasState = [...runningChildren].some(([{ hasCluster, hasRecovery, link: { hasHadBacklog } }, integration]) =>
     needsListener({ hasCluster, hasHadBacklog, keepsState: Boolean(integration && (hasRecovery || integration.affinity)) }));
   for (const signal of signals) {
+    const mustFinish = hasState || (isUnderRun() && signal === 'SIGTERM');
     const listeners = process.listeners(signal);
     const ownCount = listeners.findIndex((listener) => !(ownKey in listener));
     if (ownCount >= 0) handledSignals.add(signal);
@@ -190,8 +190,8 @@ function watchProcess() {
 }
 
 /**
- * Makes the listeners of a signal wait until the keys of affinity are handed over, because many of them exit at once. The event
- * `disconnect` of a worker waits too, because Node exits at that event if the primary has ended.
+ * Lets stop_state.cjs decide when the listeners of a signal run. The event `disconnect` of a worker waits for the keys of
+ * affinity too, because Node exits at that event if the primary has ended.
  */
 function delayStops() {
   if (delaysStops) return;
@@ -202,8 +202,8 @@ function delayStops() {
     if ((name === 'disconnect' && isWorker) || isStopMessage(args)) return afterHandovers(emitNow) || emitNow();
     if (!signals.includes(name)) return emitNow();
     let [isDelayed, isHeard] = [false, /** @type {unknown} */ (undefined)];
-    onStopSignal(() => {
-      isHeard = emitNow();
+    onStopSignal(name, (substitute) => {
+      isHeard = substitute ? emit.call(process, substitute, substitute, constants.signals[substitute]) : emitNow();
       if (isDelayed && !isHeard) process.kill(process.pid, name);
     });
     isDelayed = isHeard === undefined;

@@ -2,13 +2,17 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate, setTimeout } = require('node:timers');
+const { counted, warn } = require('../base/warnings.cjs');
 const { SharedListeners } = require('./listeners.cjs');
 const { StopState } = require('./stop_state.cjs');
+const { countBusyClients, sweepWork, takeLosses } = require('./work.cjs');
 
 /** @import { Effect, Facts, Input, Order } from './stop_state.cjs' */
 
 /** Node has no event for a connection that becomes idle, so a stopping worker looks this often. */
 const tickMs = 50;
+/** Marks the listeners of all copies of this package, which are not those of the application. */
+const ownKey = Symbol.for('socket.io-gossamer');
 
 /**
  * Each running child, with its integration while it serves clients.
@@ -19,6 +23,8 @@ const state = new StopState();
 const listeners = new SharedListeners();
 /** @type {(() => void)[]} */
 const retirementListeners = [];
+/** @type {(signal?: NodeJS.Signals) => void} runs the listeners of the latest signal, or those of another one in its place */
+let deliver = () => {};
 let drainCount = 0;
 let isTicking = false;
 
@@ -39,15 +45,36 @@ function servingState() {
   };
 }
 
+/** @param {NodeJS.Signals} signal The listeners of the package signal-exit only raise the signal again. */
+function hasListener(signal) {
+  const emitters = [Reflect.get(globalThis, Symbol.for('signal-exit emitter')), Reflect.get(process, '__signal_exit_emitter__')];
+  const raisingCount = emitters.reduce((sum, emitter) => sum + (emitter?.count ?? 0), 0);
+  return process.listeners(signal).filter((listener) => !(ownKey in listener)).length > raisingCount;
+}
+
+const allSessions = () => servingIntegrations().flatMap(({ servingChild }) => [...servingChild?.sessions.values() ?? []]);
+const countTunnels = () => servingIntegrations().reduce((sum, { affinity }) => sum + (affinity?.tunnels.count ?? 0), 0);
+
 /** @type {Facts} */
 const facts = {
   get serverCount() { return servingIntegrations().length; },
   get keyCount() { return servingState().keys; },
+  get keysDrainMs() {
+    const { defaultDrainMs } = state.order;
+    return Math.max(0, ...servingIntegrations().map(({ affinity }) => (affinity ? affinity.rules.drainMs ?? defaultDrainMs : 0)));
+  },
   get isDraining() { return drainCount > 0; },
   get hasKeysToAwait() { return servingIntegrations().some(({ affinity }) => affinity?.handover.isAwaited); },
   get hasIdleConnections() { return listeners.idleSockets.length > 0; },
-  get hasReusableProxyConnections() { return listeners.hasReusableProxyConnections; },
-  get hasRequests() { return listeners.hasRequests; },
+  get hasIdleProxies() { return listeners.hasIdleProxies; },
+  get hasRequests() { return listeners.hasRequests || countTunnels() > 0; },
+  get hasClients() {
+    const isClosingClients = state.signalPhase === 'finishing' && allSessions().length > 0;
+    return isClosingClients || countBusyClients() > 0 || servingIntegrations().some(({ carriedCount }) => carriedCount > 0);
+  },
+  get hasPollingClients() { return allSessions().some(({ isPolling }) => isPolling); },
+  get listensForSigterm() { return hasListener('SIGTERM'); },
+  get listensForSigint() { return hasListener('SIGINT'); },
 };
 
 /** @param {boolean} hasRules selects the servers */
@@ -56,8 +83,22 @@ function startDrains(hasRules) {
   for (const { affinity, drain } of servingIntegrations()) {
     if (Boolean(affinity) !== hasRules) continue;
     drainCount++;
-    drain.retire(drainMs ?? affinity?.rules.drainMs ?? defaultDrainMs, spreadMs).then(() => drainCount--);
+    drain.retire(drainMs ?? affinity?.rules.drainMs ?? defaultDrainMs, state.deadline, spreadMs).then(() => drainCount--);
   }
+}
+
+/** @param {boolean} endsWork is false if only earlier losses are reported */
+function reportLosses(endsWork) {
+  const { skippedCount, cutCount } = takeLosses();
+  if (skippedCount > 0) {
+    warn('events_skipped', `this worker has not run ${counted(skippedCount, 'event')} of clients that never paused, `
+      + 'so that it could close them without cutting a handler');
+  }
+  const clientCount = cutCount + (endsWork ? countBusyClients() : 0);
+  const requestCount = endsWork ? Math.max(listeners.requestCount, countTunnels()) : 0;
+  if (clientCount + requestCount === 0) return;
+  warn('work_cut', `this worker's time is up, so it cuts the handlers or acks of ${counted(clientCount, 'client')}, and `
+    + `${counted(requestCount, 'HTTP request')}. If they need more, raise --drain`);
 }
 
 /** A port with rules keeps its idle connections: it passes their requests on, and a lost request could end a game. */
@@ -74,8 +115,13 @@ function afterHandovers(done) {
   return handovers.length > 0;
 }
 
-/** @type {(effect: Effect, deliver: () => void) => unknown} */
-function apply(effect, deliver) {
+function closeClients() {
+  const isSilent = !facts.listensForSigterm && !facts.listensForSigint;
+  for (const { drain } of servingIntegrations()) drain.closeClients(state.patienceMs, isSilent);
+}
+
+/** @type {(effect: Effect) => unknown} */
+function apply(effect) {
   switch (effect) {
     case 'leavePorts': return listeners.leave();
     case 'drainKeyed': return startDrains(true);
@@ -84,16 +130,19 @@ function apply(effect, deliver) {
     case 'closeIdleBrowsers': return listeners.closeIdle(listeners.isOfProxy);
     case 'closeIdle': return listeners.closeIdle(() => false);
     case 'retired': return retirementListeners.splice(0).forEach((resolve) => resolve());
-    case 'handOver': return afterHandovers(() => feed({ kind: 'handedOver' }, deliver));
-    default:
-      if (state.signalPhase === 'awaited') afterHandovers(() => {}); // The servers take no more keys.
-      return deliver();
+    case 'handOver': return afterHandovers(() => feed({ kind: 'handedOver' }));
+    case 'closeClients': return closeClients();
+    case 'moveSessions': return servingIntegrations().forEach(({ drain }) => drain.moveSessions());
+    case 'reportCuts': return reportLosses(true);
+    case 'deliverSigint': return deliver('SIGINT');
+    default: return deliver();
   }
 }
 
-/** @type {(input: Input, deliver?: () => void) => void} `deliver` runs the listeners of the signal that the input is about. */
-function feed(input, deliver = () => {}) {
-  for (const effect of state.step(input, facts, performance.now())) apply(effect, deliver);
+/** @param {Input} input */
+function feed(input) {
+  if (state.isWaiting) sweepWork();
+  for (const effect of state.step(input, facts, performance.now())) apply(effect);
   if (isTicking || !state.isWaiting) return;
   isTicking = true;
   setTimeout(() => {
@@ -111,7 +160,13 @@ const retire = (order) => new Promise((resolve) => {
   feed({ kind: 'retire', order });
 });
 
-/** @type {(deliver: () => void) => void} calls `deliver` when the listeners of SIGTERM or SIGINT may run, perhaps at once */
-const onStopSignal = (deliver) => feed({ kind: 'signal' }, deliver);
+/** @type {(signal: NodeJS.Signals, runListeners: typeof deliver) => void} calls that function when it is time, perhaps at once */
+function onStopSignal(signal, runListeners) {
+  deliver = runListeners;
+  feed({ kind: 'signal', signal });
+}
 
-module.exports = { afterHandovers, listeners, onStopSignal, retire, runningChildren, servingState };
+module.exports = {
+  afterHandovers, listeners, onStopSignal, ownKey, reportLosses, retire, runningChildren, servingIntegrations, servingState,
+  stopState: state,
+};

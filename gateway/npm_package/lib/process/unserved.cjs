@@ -72,15 +72,16 @@ function onResponse({ request, response }) {
   if (response.statusCode === 200 && /[?&]EIO=\d/.test(request.url)) warnOfBundle();
 }
 
+/** @param {import('node:net').Server} server Engine.IO listens to its event `listening` with a bound `init`. */
+const hasEngine = (server) => server.listeners('listening').some(({ name }) => name === 'bound init');
+
 /**
- * Warns later if a server has an engine that the preload has not seen. Engine.IO listens to `listening` with a bound `init`. The
- * application may still call `attach`.
+ * Warns later if a server has an engine that the preload has not seen. The application may still call `attach`.
  * @param {import('node:net').Server} server
  */
 function checkLater(server) {
-  const hasEngine = () => server.listeners('listening').some(({ name }) => name === 'bound init');
   setTimeout(() => {
-    if (hasEngine()) warnOfBundle();
+    if (hasEngine(server)) warnOfBundle();
   }, launchWaitMs).unref();
 }
 
@@ -124,4 +125,4 @@ function noteServer() {
   channels.unsubscribe('http.server.response.finish', onResponse);
 }
 
-module.exports = { foreignRuntime, noteServer, noteSocketIo, watchPreload };
+module.exports = { foreignRuntime, hasEngine, noteServer, noteSocketIo, watchPreload };

@@ -2,34 +2,43 @@
 //
 // The primaries of earlier releases load this file too, so its path must stay.
 'use strict';
-const { Server } = require('node:net');
 const { setImmediate, setTimeout } = require('node:timers');
 const { inspect } = require('node:util');
 const { isMainThread } = require('node:worker_threads');
 const { receive, send } = require('./messages.cjs');
+const { listeningServers, statusOf, watchPorts } = require('./status.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { progressListeners } = require('../base/progress.cjs');
+const { groupSignalMs, reportMs, spreadMs, stopMs } = require('../base/timeouts.cjs');
 const { withCode } = require('../base/warnings.cjs');
-const { findProgram } = require('../child/program.cjs');
+const { findAddon } = require('../child/program.cjs');
 const { cluster, noteRun } = require('../process/groups.cjs');
-const { listeners, retire, servingState } = require('../process/stop.cjs');
-const { groupSignalMs, reportMs, spreadMs } = require('../base/timeouts.cjs');
+const { delayStops, updateListeners, watchProcess } = require('../process/shutdown.cjs');
+const { listeners, retire, stopState } = require('../process/stop.cjs');
 
 /** The time for a handover after the primary was killed. */
 const orphanSeconds = 30;
 const outputLengthMax = 8192;
 
-/** @type {Set<Server>} */
-const listeningServers = new Set();
+/** The end of what the application has written to stderr, or its uncaught exception. */
+let output = '';
+/** The calls of `listen` and `bind` that wait for the primary's answer. */
+let queryCount = 0;
 let isSignalled = false;
-let isRetiring = false;
 let isStopping = false;
 
+/**
+ * A process ends when it has nothing left to do, as after a start that has failed. The channel to the primary must not prevent
+ * that, but a shared port depends on it. After a signal, an application may only close its servers, and expect to end then.
+ */
+function updateChannel() {
+  if (!isSignalled && queryCount + listeningServers().length > 0) process.channel?.ref();
+  else process.channel?.unref();
+}
+
 function report() {
-  const { servers, isReady, keys, clients } = servingState();
-  const ports = listeningServers.size;
-  const hasDebugger = process.features.inspector && require('node:inspector').url() !== undefined;
-  const status = { isReady: ports > 0 && (isReady || !servers), isSignalled, hasDebugger, ports, servers, keys, clients };
+  const status = statusOf(isSignalled);
+  if (status.exitCode) send(process, { type: 'output', text: output });
   send(process, { type: 'status', status });
 }
 
@@ -41,78 +50,78 @@ function reportRegularly(addon) {
     return;
   }
   // `worker.disconnect()` closes the ports, and then waits for all connections. Those of Socket.IO never end by themselves.
-  if (process.connected && cluster.worker?.exitedAfterDisconnect && !isRetiring && !isSignalled) {
+  if (process.connected && cluster.worker?.exitedAfterDisconnect && stopState.phase === 'serving' && !isSignalled) {
     retireAndStop({ defaultDrainMs: 0, spreadMs });
   }
   addon?.endAfterParent?.(orphanSeconds); // Linux forgets this whenever the process changes its user.
+  updateChannel();
   report();
   setTimeout(reportRegularly, reportMs, addon).unref();
-}
-
-function findAddon() {
-  try {
-    return process.platform === 'linux' ? findProgram().addon : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** @param {NodeJS.Signals} signal */
 function stop(signal) {
   if (isStopping) return;
   isStopping = true;
-  setTimeout(() => setImmediate(() => isSignalled || process.kill(process.pid, signal)), groupSignalMs);
+  const raise = () => stopState.signalPhase === 'awaited' && process.kill(process.pid, signal);
+  setTimeout(() => setImmediate(raise), groupSignalMs);
 }
 
-/** @param {Parameters<typeof retire>[0]} order */
-function retireAndStop(order) {
-  isRetiring = true;
-  retire(order).then(() => stop('SIGTERM'));
-}
+/** @param {import('../process/stop_state.cjs').Order} order */
+const retireAndStop = (order) => retire(order).then(() => stop('SIGTERM'));
 
-/** A listener of SIGTERM or SIGINT would change what these signals do, so this watches their events. */
+/** A listener of SIGINT would change what that signal does, so this watches the events that reach the application. */
 function watchSignals() {
   wrap(process, 'emit', (_, emit, args) => {
     if (args[0] === 'SIGTERM' || args[0] === 'SIGINT') {
       isSignalled = true;
-      process.channel?.unref(); // An application may only close its servers, and expect to end then.
+      updateChannel();
     }
     return emit.apply(process, args);
   });
   // These are meant for the primary, even if the whole group gets them.
   for (const signal of ['SIGHUP', 'SIGUSR2']) process.on(signal, () => {});
+  stopState.plan = { stopMs, ignoresListener: false };
+  delayStops();
+  watchProcess();
+  updateListeners();
 }
 
-function watchPorts() {
-  wrap(Server.prototype, 'listen', (server, listen, args) => {
-    server.once('listening', () => listeningServers.add(server.once('close', () => listeningServers.delete(server))));
-    return listen.apply(server, args);
+function watchQueries() {
+  wrap(cluster, '_getServer', (_, getServer, [server, options, done]) => {
+    queryCount++;
+    updateChannel();
+    return getServer.call(cluster, server, options, (/** @type {unknown[]} */ ...answer) => {
+      queryCount--;
+      return done(...answer);
+    });
   });
 }
 
 /** Lets `reload` show why the worker has ended, also if the application prints its error and exits by itself. */
 function watchErrors() {
-  let text = '';
   wrap(process.stderr, 'write', (stream, write, args) => {
-    if (typeof args[0] === 'string') text = (text + args[0]).slice(-outputLengthMax);
+    if (typeof args[0] === 'string') output = (output + args[0]).slice(-outputLengthMax);
     return write.apply(stream, args);
   });
-  process.on('uncaughtExceptionMonitor', (error) => { text = inspect(error).slice(0, outputLengthMax); });
-  process.on('exit', () => send(process, { type: 'output', text }));
+  process.on('uncaughtExceptionMonitor', (error) => { output = inspect(error).slice(0, outputLengthMax); });
+  process.on('exit', () => send(process, { type: 'output', text: output }));
 }
 
 if (isMainThread && cluster.isWorker) {
   noteRun();
-  listeners.watch();
   const position = process.execArgv.indexOf(__filename);
   if (position > 0) process.execArgv.splice(position - 1, 2); // The application's own processes inherit these flags.
   cluster.fork = cluster.setupPrimary = cluster.setupMaster = () => {
     throw withCode('second_primary', new Error('socket.io-gossamer: `gossamer run` is the primary; give it your workers\' file'));
   };
+  listeners.watch();
   watchSignals();
-  watchPorts();
+  watchQueries();
+  watchPorts(report);
   watchErrors();
   receive(process, (message) => {
+    if (message.type === 'plan') stopState.plan = message.plan;
     if (message.type === 'stop') stop(message.signal);
     if (message.type === 'retire') retireAndStop(message);
   });

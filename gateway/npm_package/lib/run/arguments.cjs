@@ -2,18 +2,23 @@
 'use strict';
 
 const usages = {
-  run: `Usage: gossamer run [--workers N] [NODE_FLAGS] SCRIPT [ARGUMENTS]
+  run: `Usage: gossamer run [FLAGS] [NODE_FLAGS] SCRIPT [ARGUMENTS]
 
 Runs a Node.js application in several workers that act as one server. SIGHUP and SIGUSR2 reload it.
 
-  --workers N    the default is the number of cores that this process may use
-  NODE_FLAGS     join each flag and its value, as in --max-old-space-size=512`,
+  --workers N         the default is the number of cores that this process may use
+  --drain DURATION    how long a worker may finish its work after SIGTERM, as 0, 8s or 2m; the default is 5s
+  --wait-ready        a worker counts only once it has called process.send("ready")
+  --stop-first        a reload stops the old workers before it starts new ones; connections wait meanwhile
+  --app-instance      sets NODE_APP_INSTANCE to each worker's GOSSAMER_WORKER_SLOT, which counts from 0
+  NODE_FLAGS          join each flag and its value, as in --max-old-space-size=512`,
   reload: `Usage: gossamer reload [--drain DURATION] [--force] [SCRIPT | PID]
 
 Replaces the workers of \`gossamer run\` with the code that is now on disk.
 
-  --drain DURATION    how long all old workers may wait for their keys, as 0, 90s, 10m or 2h; the default is drainMs, or 1h
-  --force             ends the oldest generation if two still drain
+  --drain DURATION    how long all old workers may finish their work and their games, as 0, 90s, 10m or 2h;
+                      the default is 60s, and with affinity drainMs or 1h
+  --force             ends the oldest generation if two still have games, and accepts the loss of an address or a server
   SCRIPT, PID         chooses the \`run\`; the default is the one in this folder`,
 };
 
@@ -26,24 +31,61 @@ const flagsWithValue = ['-r', '--require', '--import', '--loader', '--experiment
   '--env-file-if-exists', '--title', '--inspect-port', '--unhandled-rejections', '--dns-result-order', '--disable-warning',
   '--max-http-header-size'];
 
+/** @type {Record<string, 'waitsForReady' | 'stopsFirst' | 'setsAppInstance'>} */
+const switches = { '--wait-ready': 'waitsForReady', '--stop-first': 'stopsFirst', '--app-instance': 'setsAppInstance' };
+/** @type {Record<string, keyof RunOptions>} */
+const optionsByFlag = { '--workers': 'workerCount', '--drain': 'stopMs', ...switches };
+
+/** @type {Record<string, string>} Node would take their values for the script. */
+const pm2Flags = { '-i': '--workers', '--instances': '--workers', '--worker': '--workers', '--kill-timeout': '--drain' };
+
+/**
+ * @typedef {object} RunOptions
+ * @property {number} [workerCount]
+ * @property {number} [stopMs]
+ * @property {boolean} [waitsForReady]
+ * @property {boolean} [stopsFirst]
+ * @property {boolean} [setsAppInstance]
+ */
+
 /** @param {string[]} commandLine */
 function parseRun([...commandLine]) {
   const flags = [];
-  let workerCount;
+  /** @type {RunOptions} */
+  const options = {};
   while (commandLine[0]?.startsWith('-')) {
     const word = String(commandLine.shift());
     const [name, value] = word.split('=');
     if (word === '--') break;
     if (name.startsWith('--watch')) throw new Error(`${name} does not work in workers; use \`gossamer reload\``);
-    if (name === '--workers') workerCount = Number(value ?? commandLine.shift());
-    else flags.push(word, ...commandLine.splice(0, flagsWithValue.includes(word) ? 1 : 0));
+    if (name in switches && value !== undefined) throw new Error(`${name} takes no value`);
+    if (name in switches) options[switches[name]] = true;
+    else if (name === '--workers') options.workerCount = Number(value ?? commandLine.shift());
+    else if (name === '--drain') options.stopMs = parseDuration(value ?? commandLine.shift());
+    else if (!(name in pm2Flags)) flags.push(word, ...commandLine.splice(0, flagsWithValue.includes(word) ? 1 : 0));
+    else throw new Error(`${name} is not a flag of \`run\`. Did you mean ${pm2Flags[name]}?`);
   }
-  if (workerCount !== undefined && !(Number.isInteger(workerCount) && workerCount >= 1 && workerCount <= workersMax)) {
+  const { workerCount = 1 } = options;
+  if (!(Number.isInteger(workerCount) && workerCount >= 1 && workerCount <= workersMax)) {
     throw new Error(`--workers needs a number from 1 to ${workersMax}`);
   }
   const [script, ...args] = commandLine;
   if (!script) throw new Error('name your application, as in `gossamer run server.js`');
-  return { workerCount, flags, script, args };
+  return { ...options, flags, script, args };
+}
+
+/**
+ * Names the settings that a user may expect `run` to obey.
+ * @type {(options: ReturnType<typeof parseRun>, workerCount: number, environment: NodeJS.ProcessEnv) => string[]}
+ */
+function hintsFor(options, workerCount, { WEB_CONCURRENCY: concurrency = '' }) {
+  const hints = options.args.map((word) => word.split('=')[0])
+    .filter((name) => Object.hasOwn(optionsByFlag, name) && options[optionsByFlag[name]] === undefined)
+    .map((name) => `${name} stands behind the script, so your application gets it. If it is meant for \`run\`, put it first`);
+  if (options.workerCount === undefined && /^[1-9]\d*$/.test(concurrency.trim()) && Number(concurrency) !== workerCount) {
+    hints.push(`WEB_CONCURRENCY is ignored, and ${workerCount} workers run. To obey it, add --workers "$WEB_CONCURRENCY"`);
+  }
+  return hints;
 }
 
 function parseDuration(text = '') {
@@ -68,4 +110,4 @@ function parseReload([...commandLine]) {
   return options;
 }
 
-module.exports = { parseReload, parseRun, usages };
+module.exports = { hintsFor, parseReload, parseRun, usages };

@@ -9,12 +9,18 @@
  * @property {boolean} [isReady] The worker listens, and its children have joined the others.
  * @property {boolean} [isSignalled] The application's listeners have got a signal to stop.
  * @property {boolean} [hasDebugger]
+ * @property {boolean} [hasCalledListen]
+ * @property {boolean} [hasLostPort] The worker has closed all its ports, or those of a Socket.IO server.
+ * @property {number} [exitCode] what the application has assigned to `process.exitCode`
+ * @property {string[]} [addresses] the addresses that it shares with other workers
+ * @property {string[]} [unserved] the addresses of Socket.IO servers that run without gossamer
  * @property {number} [ports]
  * @property {number} [servers]
  * @property {number} [keys]
  * @property {number} [clients]
  * @typedef {{ type: 'status', status: Status } | { type: 'output', text: string } | { type: 'stop', signal: NodeJS.Signals }
- *   | { type: 'retire', drainMs?: number, defaultDrainMs: number, spreadMs: number }} Message
+ *   | { type: 'retire', drainMs?: number, defaultDrainMs: number, spreadMs: number }
+ *   | { type: 'plan', plan: { stopMs: number, ignoresListener: boolean } }} Message
  */
 
 const cmd = 'NODE_GOSSAMER';

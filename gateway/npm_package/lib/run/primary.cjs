@@ -4,15 +4,19 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { setImmediate, setInterval } = require('node:timers');
 const { isatty } = require('node:tty');
+const { hintsFor } = require('./arguments.cjs');
 const { listenForReloads } = require('./control.cjs');
 const { usableCores } = require('./cores.cjs');
+const { HeldPorts } = require('./held_ports.cjs');
+const { unservedText } = require('./losses.cjs');
 const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
 const { Supervisor } = require('./supervisor.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, hasCluster } = require('../process/groups.cjs');
-const { keysDrainMs, spreadMs } = require('../base/timeouts.cjs');
+const { keysDrainMs, spreadMs, stopMs } = require('../base/timeouts.cjs');
+const { counted } = require('../base/warnings.cjs');
 
 /** @typedef {import('node:child_process').ChildProcess} ChildProcess */
 
@@ -21,8 +25,6 @@ const tickMs = 250;
 
 /** @param {string} text */
 const log = (text) => process.stderr.write(`gossamer run: ${text}\n`);
-/** @type {(count: number, noun: string) => string} */
-const counted = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Returns an empty string if there is a program. Throws if it is broken, or if this host must join others. */
 function whyNoProgram() {
@@ -64,18 +66,25 @@ class Primary {
   #options;
   #folder;
   #supervisor;
+  #heldPorts;
+  #hints;
 
   /** @param {ReturnType<typeof import('./arguments.cjs').parseRun>} options */
   constructor(options) {
     this.#options = options;
     this.#folder = workingFolder(options.script);
-    this.#supervisor = new Supervisor(this.#obstacle ? 1 : options.workerCount ?? usableCores());
+    const workerCount = this.#obstacle ? 1 : options.workerCount ?? usableCores();
+    this.#supervisor = new Supervisor(workerCount, options);
+    this.#hints = hintsFor(options, workerCount, this.#obstacle ? {} : process.env);
+    this.#heldPorts = options.stopsFirst ? new HeldPorts() : undefined;
+    if (options.stopsFirst) cluster.schedulingPolicy = cluster.SCHED_RR;
   }
 
   start() {
     const supervisor = this.#supervisor;
     process.stderr.on('error', () => {}); // The terminal or the reader of the log may end first.
     if (this.#obstacle) log(`one worker runs, without gossamer: ${this.#obstacle}`);
+    this.#hints.forEach(log);
     const terminals = [1, 2].filter(isatty);
     for (const signal of /** @type {const} */ (['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'])) {
       process.on(signal, () => {
@@ -112,9 +121,14 @@ class Primary {
   #apply(effect) {
     const worker = 'id' in effect ? this.#processes.get(effect.id) : undefined;
     switch (effect.type) {
-      case 'fork': return this.#fork(effect.id, effect.generation);
+      case 'fork': return this.#fork(effect);
       case 'retire':
         return worker && send(worker, { type: 'retire', drainMs: effect.drainMs, defaultDrainMs: keysDrainMs, spreadMs });
+      case 'makeWay':
+        if (worker) this.#sendPlan(worker, true, effect.drainMs);
+        return this.#apply({ type: 'stop', id: effect.id, signal: 'SIGTERM' });
+      case 'holdPorts': return this.#heldPorts?.hold();
+      case 'releasePorts': return this.#heldPorts?.release();
       case 'stop': return worker?.connected ? send(worker, { type: 'stop', signal: effect.signal }) : worker?.kill(effect.signal);
       case 'signal': return worker?.kill(effect.signal);
       case 'log': return log(effect.id ? `worker ${worker?.pid ?? 'without a process'} ${effect.text}` : effect.text);
@@ -133,13 +147,21 @@ class Primary {
     }
   }
 
+  /** @type {(worker: ChildProcess, ignoresListener: boolean, drainMs?: number) => void} */
+  #sendPlan(worker, ignoresListener, drainMs) {
+    send(worker, { type: 'plan', plan: { stopMs: drainMs ?? this.#options.stopMs ?? stopMs, ignoresListener } });
+  }
+
   #describeWorkers() {
-    const pids = this.#supervisor.workersIn('serving').map(({ id }) => this.#processes.get(id)?.pid);
+    const workers = this.#supervisor.workersIn('serving');
+    const pids = workers.map(({ id }) => this.#processes.get(id)?.pid);
     const oldWorkers = this.#supervisor.workersIn('retiring').map(({ id, skipsDraining, status: { keys = 0, clients = 0 } }) =>
       `old worker ${this.#processes.get(id)?.pid} ${skipsDraining || keys + clients === 0 ? 'stops with' : 'waits for'} `
       + (keys > 0 ? `${counted(keys, 'key')} and ` : '') + counted(clients, 'client'));
     const subject = pids.length === 1 ? '1 worker serves' : `${pids.length} workers serve`;
-    return [`${subject} (${pids.join(', ')}); the primary is ${process.pid}`, ...oldWorkers];
+    const problem = unservedText(workers.map(({ status }) => status));
+    return [`${subject} (${pids.join(', ')}); the primary is ${process.pid}${problem && '; but '}${problem}`,
+      `loaded ${this.#locations.get(this.#supervisor.generation)?.exec}`, ...oldWorkers];
   }
 
   /** @param {number} generation */
@@ -163,8 +185,8 @@ class Primary {
     log('the application sets @socket.io/cluster-adapter, so its events do not reach the clients of other workers. Remove it');
   }
 
-  /** @type {(id: number, generation: number) => void} */
-  #fork(id, generation) {
+  /** @param {{ id: number, generation: number, slot: number }} effect */
+  #fork({ id, generation, slot }) {
     let output = '';
     // The worker's last messages are read first.
     const onEnd = (/** @type {string} */ cause) => setImmediate(() => {
@@ -174,16 +196,20 @@ class Primary {
     });
     try {
       cluster.setupPrimary(this.#settingsFor(generation));
+      const env = { GOSSAMER_WORKER_SLOT: slot, ...this.#options.setsAppInstance && { NODE_APP_INSTANCE: slot } };
       /** @type {ChildProcess} */
-      const worker = cluster.fork().on('error', ({ message }) => worker.pid || onEnd(message)).process;
+      const worker = cluster.fork(env).on('error', ({ message }) => worker.pid || onEnd(message)).process;
       if (!worker.pid) return;
       this.#processes.set(id, worker.once('exit', (code, signal) => onEnd(signal ?? `code ${code}`)));
       closeUnansweredConnections(worker);
-      worker.on('message', (message) => this.#noteClusterAdapter(message));
+      this.#sendPlan(worker, false);
+      worker.on('message', (message) => (message === 'ready' ? this.#supervisor.onReady(id) : this.#noteClusterAdapter(message)));
       this.#supervisor.onStatus(id, { hasDebugger: this.#options.flags.some((flag) => /^--inspect-(brk|wait)/.test(flag)) });
       receive(worker, (message) => {
         if (message.type === 'output') output = message.text;
-        if (message.type === 'status') this.#supervisor.onStatus(id, message.status);
+        if (message.type !== 'status') return;
+        this.#supervisor.onStatus(id, message.status);
+        if (slot === 0) this.#step(); // The other workers may wait for this report.
       });
     } catch (failure) {
       onEnd(/** @type {Error} */ (failure).message);

@@ -2,7 +2,10 @@
 //
 // Pure: the caller feeds events and time, and applies the effects that `advance` returns.
 'use strict';
-const { hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, trialMs } = require('../base/timeouts.cjs');
+const {
+  busyClientMs, hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, trialMs,
+} = require('../base/timeouts.cjs');
+const { addressLossOf, serverLossOf } = require('./losses.cjs');
 
 /**
  * @typedef {import('./messages.cjs').Status} Status
@@ -10,17 +13,26 @@ const { hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, trialMs }
  * @typedef {object} Worker
  * @property {number} id
  * @property {number} generation
+ * @property {number} slot is its place within its generation, from 0 on. A replacement has the same one.
  * @property {'starting' | 'serving' | 'retiring' | 'stopping'} state
  * @property {number} since when it got this state
  * @property {number} heardAt
  * @property {number} crashCount how many of its predecessors have crashed in a row
  * @property {Status} status
  * @property {number} [readyAt]
+ * @property {boolean} [hasSentReady]
+ * @property {number} [portLostAt]
  * @property {number} [signalledAt] when the application's listeners got a signal to stop
  * @property {boolean} [skipsDraining]
  * @property {string} [killReason]
- * @typedef {{ type: 'fork', id: number, generation: number } | { type: 'retire', id: number, drainMs?: number }
+ * @typedef {object} Start
+ * @property {number} generation
+ * @property {Request} request
+ * @property {number} forkedCount
+ * @property {Status[]} oldStatuses what the workers that it replaces have served
+ * @typedef {{ type: 'fork', id: number, generation: number, slot: number } | { type: 'retire', id: number, drainMs?: number }
  *   | { type: 'stop' | 'signal', id: number, signal: NodeJS.Signals } | { type: 'log', id?: number, text: string }
+ *   | { type: 'makeWay', id: number, drainMs?: number } | { type: 'holdPorts' | 'releasePorts' }
  *   | { type: 'served', request: Request } | { type: 'failed', request: Request, text: string, output?: string }
  *   | { type: 'exit', code: number }} Effect
  */
@@ -42,11 +54,11 @@ class Supervisor {
   workers = new Map();
   /** The generation that serves, or 0 before the first one does. */
   generation = 0;
-  /** @type {{ generation: number, request: Request } | undefined} */
+  /** @type {Start | undefined} */
   #start;
   /** @type {Request | undefined} One reload can wait, and further ones are refused. */
   #nextRequest;
-  /** @type {{ at: number, crashCount: number }[]} */
+  /** @type {{ at: number, slot: number, crashCount: number }[]} */
   #restarts = [];
   /** @type {{ at: number, code: number } | undefined} */
   #stop;
@@ -56,10 +68,15 @@ class Supervisor {
   #lastId = 0;
   #lastGeneration = 0;
   #workerCount;
+  #options;
 
-  /** @param {number} workerCount */
-  constructor(workerCount) {
+  /**
+   * @param {number} workerCount
+   * @param {{ waitsForReady?: boolean, stopsFirst?: boolean }} [options]
+   */
+  constructor(workerCount, options = {}) {
     this.#workerCount = workerCount;
+    this.#options = options;
     this.#beginStart({});
   }
 
@@ -98,13 +115,19 @@ class Supervisor {
     if (!status.isReady || status.ports !== worker.status.ports) worker.readyAt = undefined;
     if (status.isReady) worker.readyAt ??= this.#now;
     if (status.isSignalled) worker.signalledAt ??= this.#now;
+    worker.portLostAt = status.hasLostPort ? worker.portLostAt ?? this.#now : undefined;
     worker.status = status;
     worker.heardAt = this.#now;
-    if (worker.state !== 'starting' || worker.readyAt === undefined) return;
-    const lacksPorts = this.workersIn('serving')
-      .some((other) => other.generation < worker.generation && Number(other.status.ports) > Number(status.ports));
-    if (lacksPorts && !status.servers) return;
-    if (this.#now - worker.readyAt >= (lacksPorts ? missingPortMs : trialMs)) this.#enter(worker, 'serving');
+    const isTried = this.#now - (worker.readyAt ?? Infinity) >= trialMs;
+    if (worker.state !== 'starting' || !isTried || (this.#options.waitsForReady && !worker.hasSentReady)) return;
+    this.#enter(worker, 'serving');
+    if (!this.#start) this.#releasePorts();
+  }
+
+  /** @param {number} id has sent the message `ready` */
+  onReady(id) {
+    const worker = this.workers.get(id);
+    if (worker) worker.hasSentReady = true;
   }
 
   /** @type {(id: number, cause: string, output?: string) => void} */
@@ -117,15 +140,14 @@ class Supervisor {
       const isClean = /^(code (0|130|143)|SIGTERM|SIGINT)$/.test(cause);
       if (!isClean) this.#effects.push({ type: 'log', id, text });
       if (this.#stop) this.#stop.code ||= Number(!isClean);
-      else if (worker.generation < this.generation && this.workersIn('retiring').length === 0) {
+      else if (worker.state === 'stopping' ? this.workers.size === 0
+        : worker.generation < this.generation && this.workersIn('retiring').length === 0) {
         this.#effects.push({ type: 'log', text: 'the old workers have ended' });
       }
     } else if (this.generation === 0) {
       this.#giveUp(text);
     } else if (worker.generation === this.#start?.generation) {
-      this.#refuse(this.#start.request, `a new worker ${text}, so the old workers stay`, output);
-      this.#start = undefined;
-      for (const other of this.workers.values()) if (other.generation === worker.generation) this.#retire(other);
+      this.#failStart(this.#start, `a new worker ${text}`, output);
     } else {
       this.#replace(worker, text);
     }
@@ -138,22 +160,47 @@ class Supervisor {
   advance(elapsedMs) {
     this.#now += Math.min(elapsedMs, stepMsMax);
     for (const worker of this.workers.values()) this.#killIfOverdue(worker);
-    this.#finishStart();
+    for (const worker of this.workersIn('serving')) this.#replaceIfPortless(worker);
+    if (this.#start) this.#finishStart(this.#start);
     if (!this.#start && this.#nextRequest) this.#tryReload(this.#nextRequest);
-    if (!this.#start && !this.#stop) {
-      for (const { at, crashCount } of this.#restarts) if (at <= this.#now) this.#fork(this.generation, crashCount);
-      this.#restarts = this.#restarts.filter(({ at }) => at > this.#now);
-    }
+    if (this.#start) this.#continueStart(this.#start);
+    else if (!this.#stop) this.#restart();
     if (this.#stop && this.workers.size === 0) this.#effects.push({ type: 'exit', code: this.#stop.code });
     return this.#effects.splice(0);
+  }
+
+  /** With `stopsFirst`, a replacement waits for the end of each worker that it could get in the way of. */
+  #restart() {
+    if (this.#options.stopsFirst && this.workersIn('retiring', 'stopping').length > 0) return;
+    for (const { at, slot, crashCount } of this.#restarts) if (at <= this.#now) this.#fork(this.generation, slot, crashCount);
+    this.#restarts = this.#restarts.filter(({ at }) => at > this.#now);
+  }
+
+  /** @param {Worker} worker An application may close its server only to listen again, so this waits for the time of a trial. */
+  #isPortless({ portLostAt = Infinity }) {
+    return this.#now - portLostAt >= trialMs;
+  }
+
+  /** @param {Worker} worker */
+  #replaceIfPortless(worker) {
+    if (!this.#isPortless(worker) || worker.killReason) return;
+    if (worker.generation === this.#start?.generation) return this.#failStart(this.#start, 'a new worker no longer listens');
+    this.#replace(worker, 'no longer listens');
+    if (!this.#stop) this.#retire(worker);
   }
 
   /** @param {Worker} worker */
   #killIfOverdue(worker) {
     if (worker.killReason || (worker.status.hasDebugger && !this.#stop)) return;
-    if (worker.state === 'starting' && worker.readyAt === undefined) worker.heardAt = this.#now; // It may be compiling.
-    if (worker.state === 'starting' && this.#now - worker.since >= startMsMax) {
-      worker.killReason = `has not listened and joined the others within ${startMsMax / 1000} s`;
+    const isStarting = worker.state === 'starting';
+    if (isStarting && worker.readyAt === undefined) worker.heardAt = this.#now; // It may be compiling.
+    if (isStarting && this.#now - worker.since >= startMsMax) {
+      const omission = worker.readyAt === undefined ? 'listened and joined the others' : 'sent "ready"';
+      worker.killReason = `has not ${omission} within ${startMsMax / 1000} s`;
+    } else if (isStarting && worker.status.exitCode) {
+      worker.killReason = `has set the exit code ${worker.status.exitCode}`;
+    } else if (isStarting && this.#isPortless(worker)) {
+      worker.killReason = 'no longer listens';
     } else if (this.#now - worker.heardAt >= hangMs) {
       worker.killReason = `has hung for ${hangMs / 1000} s`;
     } else if (this.#now - (worker.signalledAt ?? Infinity) >= hangMs) {
@@ -168,7 +215,7 @@ class Supervisor {
     const isHopeless = worker.state === 'starting' && crashCount > crashesMax && !this.#start;
     if (isHopeless && this.workersIn('serving', 'retiring').length === 0) return this.#giveUp(text);
     const delayMs = Math.min(restartMsMin * 2 ** (crashCount - 1), restartMsMax);
-    this.#restarts.push({ at: this.#now + delayMs, crashCount });
+    this.#restarts.push({ at: this.#now + delayMs, slot: worker.slot, crashCount });
     this.#effects.push({ type: 'log', id: worker.id, text: `${text}, and is replaced in ${delayMs / 1000} s` });
   }
 
@@ -179,21 +226,25 @@ class Supervisor {
   }
 
   /**
-   * The ranges of ports cover three generations, so the oldest one must end before a fourth starts. The request waits for a
-   * generation that only closes its clients.
+   * The ranges of ports cover three generations, so one of two old ones must end before a fourth starts. A generation without
+   * keys first gets the time to close its clients.
    * @param {Request} request
    */
   #tryReload(request) {
-    const oldWorkers = this.workersIn('retiring');
-    if (generationsOf(oldWorkers).length < oldGenerationsMax) {
+    const oldWorkers = this.workersIn('retiring').filter(({ generation }) => generation !== this.generation);
+    const generations = generationsOf(oldWorkers).map((number) => oldWorkers.filter(({ generation }) => generation === number));
+    if (generations.length < oldGenerationsMax) {
       this.#nextRequest = undefined;
       return this.#beginStart(request);
     }
-    const generations = generationsOf(oldWorkers.filter(({ skipsDraining, status, since }) => !skipsDraining
-      && !status.isSignalled && (status.keys || this.#now - since > 2 * spreadMs)));
-    if (generations.length < oldGenerationsMax) return;
-    if (request.isForced) {
-      for (const worker of oldWorkers) if (worker.generation === generations[0]) this.#retire(worker, 0);
+    const isEnding = (/** @type {Worker[]} */ workers) => workers.every((one) => one.skipsDraining || one.status.isSignalled);
+    if (generations.filter((workers) => !isEnding(workers)).length < oldGenerationsMax) return;
+    const keyless = generations.find((workers) => !workers.some(({ status }) => status.keys));
+    if (keyless?.some(({ since }) => this.#now - since < spreadMs + busyClientMs)) return;
+    const endingWorkers = keyless ?? (request.isForced || request.drainMs === 0 ? generations[0] : undefined);
+    if (endingWorkers) {
+      this.#effects.push({ type: 'log', text: 'an old generation ends now, to make way for the next reload' });
+      for (const worker of endingWorkers) this.#retire(worker, 0);
     } else {
       this.#nextRequest = undefined;
       this.#refuse(request, 'two old generations still drain. Wait, or end the oldest with `gossamer reload --force`');
@@ -202,14 +253,39 @@ class Supervisor {
 
   /** @param {Request} request */
   #beginStart(request) {
-    this.#start = { generation: ++this.#lastGeneration, request };
-    for (let i = 0; i < this.#workerCount; i++) this.#fork(this.#lastGeneration, 0);
+    const oldStatuses = this.workersIn('serving').map(({ status }) => status).filter(({ isReady }) => isReady);
+    this.#start = { generation: ++this.#lastGeneration, request, forkedCount: 0, oldStatuses };
+    if (!this.#options.stopsFirst || this.generation === 0) return;
+    this.#effects.push({ type: 'holdPorts' });
+    for (const worker of this.workers.values()) {
+      this.#enter(worker, 'stopping');
+      this.#effects.push({ type: 'makeWay', id: worker.id, drainMs: request.drainMs });
+    }
   }
 
-  #finishStart() {
-    if (!this.#start) return;
-    const { generation, request } = this.#start;
-    if (generationsOf(this.workersIn('starting')).includes(generation)) return;
+  /** @param {number} number */
+  #workersOf(number) {
+    return [...this.workers.values()].filter(({ generation }) => generation === number);
+  }
+
+  /** @param {Start} start The first worker starts alone, so that a migration runs once. Its readiness may need the others. */
+  #continueStart(start) {
+    const [first] = this.#workersOf(start.generation);
+    if (!first && this.#options.stopsFirst && this.workers.size > 0) return;
+    const count = first?.status.hasCalledListen || first?.status.ports ? this.#workerCount : 1;
+    while (start.forkedCount < count) this.#fork(start.generation, start.forkedCount++, 0);
+  }
+
+  /** @param {Start} start */
+  #finishStart(start) {
+    const { generation, request, oldStatuses } = start;
+    const workers = this.#workersOf(generation);
+    if (workers.filter(({ state }) => state === 'serving').length < this.#workerCount) return;
+    const statuses = workers.map(({ status }) => status);
+    const addressLoss = addressLossOf(oldStatuses, statuses);
+    if (addressLoss && workers.some(({ since }) => this.#now - since < missingPortMs - trialMs)) return;
+    const loss = request.isForced ? '' : addressLoss || serverLossOf(oldStatuses, statuses);
+    if (loss && !this.#options.stopsFirst) return this.#failStart(start, loss, undefined, ' If you mean that, add --force.');
     this.generation = generation;
     this.#start = undefined;
     this.#restarts = [];
@@ -217,14 +293,31 @@ class Supervisor {
       const needsOrder = worker.state !== 'retiring' || request.drainMs !== undefined;
       if (worker.generation !== generation && needsOrder) this.#retire(worker, request.drainMs);
     }
-    this.#effects.push({ type: 'served', request });
+    this.#releasePorts();
+    if (loss) this.#refuse(request, `${loss}, and the old workers have stopped`);
+    else this.#effects.push({ type: 'served', request });
   }
 
-  /** @type {(generation: number, crashCount: number) => void} */
-  #fork(generation, crashCount) {
-    const id = ++this.#lastId;
-    this.workers.set(id, { id, generation, crashCount, state: 'starting', since: this.#now, heardAt: this.#now, status: {} });
-    this.#effects.push({ type: 'fork', id, generation });
+  /** @type {(start: Start, cause: string, output?: string, advice?: string) => void} */
+  #failStart({ generation, request }, cause, output, advice = '') {
+    if (this.generation === 0) return this.#giveUp(cause.replace('a new worker ', ''));
+    const { stopsFirst } = this.#options;
+    const outcome = stopsFirst ? '. The old workers have stopped, so their files are started again' : ', so the old workers stay';
+    this.#refuse(request, `${cause}${outcome}${advice && '.'}${advice}`, output);
+    this.#start = undefined;
+    for (const worker of this.#workersOf(generation)) this.#retire(worker, stopsFirst ? 0 : undefined);
+    if (stopsFirst) this.#restarts = Array.from({ length: this.#workerCount }, (_, slot) => ({ at: 0, slot, crashCount: 0 }));
+  }
+
+  #releasePorts() {
+    if (this.#options.stopsFirst) this.#effects.push({ type: 'releasePorts' });
+  }
+
+  /** @type {(generation: number, slot: number, crashCount: number) => void} */
+  #fork(generation, slot, crashCount) {
+    const [id, now] = [++this.#lastId, this.#now];
+    this.workers.set(id, { id, generation, slot, crashCount, state: 'starting', since: now, heardAt: now, status: {} });
+    this.#effects.push({ type: 'fork', id, generation, slot });
   }
 
   /** @type {(worker: Worker, drainMs?: number) => void} */

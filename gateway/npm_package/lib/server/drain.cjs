@@ -5,6 +5,7 @@ const { performance } = require('node:perf_hooks');
 const { setTimeout: delay } = require('node:timers/promises');
 const { guard } = require('../base/faults.cjs');
 const { stopAccepting } = require('../process/listeners.cjs');
+const { dismiss, noteCut, sweepWork } = require('../process/work.cjs');
 const { DrainState, stepMs, usualClientsPerMs } = require('./drain_state.cjs');
 const { spreadMs: usualSpreadMs } = require('../base/timeouts.cjs');
 
@@ -13,11 +14,24 @@ const { spreadMs: usualSpreadMs } = require('../base/timeouts.cjs');
 /** Within this time, the other old workers refuse sessions too. */
 const skewMs = 500;
 
+/** @param {Connection} conn */
+const close = (conn) => guard(conn, () => conn.end('server shutting down'));
+
+/** @param {Connection} conn An exception of its `disconnect` handler is uncaught, as always, and does not end the drain. */
+function cut(conn) {
+  noteCut(conn);
+  process.nextTick(close, conn);
+}
+
 class Drain {
   isRunning = false;
   /** True if successors are known to serve this worker's ports. */
   isRetiring = false;
+  /** True once SIGTERM has begun to close all clients. */
+  isStopping = false;
   hasLeftPorts = false;
+  /** @type {WeakSet<Connection>} the clients whose turn has come */
+  #leavingClients = new WeakSet();
   /** @type {{ state: DrainState<Connection>, end: Promise<void> } | undefined} stays after its end */
   #run;
   /** @type {{ keys: number, clients: number } | undefined} */
@@ -35,7 +49,7 @@ class Drain {
 
   /** A server without rules cannot pass a handshake on, so its client must try again on a new connection. */
   get refusesSessions() {
-    return this.isRetiring && !this.#integration.affinity;
+    return (this.isRetiring || this.isStopping) && !this.#integration.affinity;
   }
 
   get counts() {
@@ -50,8 +64,11 @@ class Drain {
     return end;
   }
 
-  /** @type {(drainMs: number, spreadMsMin: number) => Promise<void>} Many clients take longer, unless the spread is 0. */
-  async retire(drainMs, spreadMsMin) {
+  /**
+   * Many clients take longer than the spread, unless that is 0.
+   * @type {(drainMs: number, workDeadline: number, spreadMsMin: number) => Promise<void>}
+   */
+  async retire(drainMs, workDeadline, spreadMsMin) {
     const { affinity } = this.#integration;
     const spreadMs = spreadMsMin && Math.max(spreadMsMin, this.counts.clients / usualClientsPerMs);
     this.isRetiring = this.hasLeftPorts = true;
@@ -62,8 +79,35 @@ class Drain {
       await affinity.handover.run(spreadMs);
     }
     // After a handover, only the clients of the other old workers' keys are left, whose handovers take about as long.
-    state.limitKeys(performance.now() + (affinity?.rules.save ? spreadMs : drainMs));
+    state.limitWaits(performance.now() + (affinity?.rules.save ? spreadMs : drainMs), workDeadline);
     await end;
+  }
+
+  /**
+   * Dismisses all clients, with or without a key. Call it again for those that have come since.
+   * @param {number} patienceMs
+   * @param {boolean} isSilent keeps the `disconnect` handlers from running, as when a signal ends a plain process
+   */
+  closeClients(patienceMs, isSilent) {
+    const wasStopping = this.isStopping;
+    this.isStopping = true;
+    if (!wasStopping) this.#integration.reportReadiness();
+    for (const conn of this.#sessions) {
+      const work = dismiss(conn, () => {
+        work.isSilent = isSilent;
+        close(conn);
+      }, patienceMs);
+    }
+  }
+
+  /** Hands the sessions over before the exit. The child would also free the keys, whose requests may still change their state. */
+  moveSessions() {
+    const { affinity, servingChild: child } = this.#integration;
+    if (child?.hasCluster && child.hasRecovery && !affinity?.keys.held.size) child.retire();
+  }
+
+  get #sessions() {
+    return [...this.#integration.servingChild?.sessions.values() ?? []].filter(({ readyState }) => readyState === 'open');
   }
 
   /** Call it when the server listens again. */
@@ -85,16 +129,32 @@ class Drain {
   async #work(state) {
     await delay(this.refusesSessions ? skewMs : stepMs); // Workers that stop together learn of each other meanwhile.
     for (;;) {
-      await this.#integration.affinity?.dependents.refresh();
+      await this.#integration.affinity?.dependents.refresh(this.#leavingClients);
       if (this.#run?.state !== state) return;
-      const { leavers, waitMs } = state.step(this.#survey(), performance.now());
+      sweepWork();
+      const remainder = this.#survey();
+      const { leavers, cutsWork, waitMs } = state.step(remainder, performance.now());
       if (waitMs === undefined) break;
       this.#leavePortsIfShared();
-      // An exception of a `disconnect` handler is uncaught, as always, and does not end the drain.
-      for (const conn of leavers) process.nextTick(() => guard(conn, () => conn.end('server shutting down')));
+      for (const conn of leavers) this.#leavingClients.add(conn);
+      if (cutsWork) leavers.forEach(cut);
+      else if (!this.isStopping) for (const conn of [...remainder.leavingClients, ...leavers]) this.#dismiss(conn);
       await delay(waitMs);
     }
     this.isRunning = false;
+  }
+
+  /** @param {Connection} conn stays if its work makes a key */
+  #dismiss(conn) {
+    const dependents = this.#integration.affinity?.dependents;
+    if (dependents?.mayWorkElsewhere(conn)) return;
+    dismiss(conn, () => this.#recallIfKeyed(conn) || close(conn));
+  }
+
+  /** @param {Connection} conn */
+  #recallIfKeyed(conn) {
+    const isKeyed = !this.isStopping && this.#integration.affinity?.dependents.isKeyless(conn) === false;
+    return isKeyed && conn.work?.recall() !== false && this.#leavingClients.delete(conn);
   }
 
   /** A worker that went on accepting would carry the clients of new games, and never become empty. */
@@ -107,20 +167,22 @@ class Drain {
 
   /** @returns {import('./drain_state.cjs').Remainder<Connection>} */
   #survey() {
-    const { affinity, servingChild } = this.#integration;
-    const sessions = [...servingChild?.sessions.values() ?? []].filter(({ readyState }) => readyState === 'open');
-    if (!affinity) return { quietClients: sessions, busyClients: [], isNeeded: false, hasRequests: false };
-    const { dependents, hasUnansweredRequests: hasRequests } = affinity;
+    const { affinity } = this.#integration;
+    const sessions = this.#sessions;
+    const leavingClients = sessions.filter((conn) => this.#leavingClients.has(conn) && !this.#recallIfKeyed(conn));
+    const isStaying = (/** @type {Connection} */ conn) => !this.#leavingClients.has(conn);
+    if (!affinity) return { quietClients: sessions.filter(isStaying), busyClients: [], leavingClients, isNeeded: false };
+    const { dependents, hasUnansweredRequests } = affinity;
     const keyless = sessions.filter((conn) => dependents.isKeyless(conn));
     const [keys, clients] = [dependents.keyCount, sessions.length - keyless.length + dependents.foreignCount];
-    const leavers = dependents.mayDismiss ? keyless : [];
+    const leavers = dependents.mayDismiss ? keyless.filter(isStaying) : [];
     const now = performance.now();
     this.#counts = { keys, clients };
     return {
       quietClients: leavers.filter(({ router }) => !router?.mayMakeKey(now)),
       busyClients: leavers.filter(({ router }) => router?.mayMakeKey(now)),
-      isNeeded: keys + clients > 0 || dependents.isNeededByPeer,
-      hasRequests,
+      leavingClients,
+      isNeeded: keys + clients > 0 || dependents.isNeededByPeer || hasUnansweredRequests,
     };
   }
 }

@@ -1,8 +1,8 @@
-// Decides which clients a draining worker closes, and when its drain is over.
+// Decides which clients a draining worker dismisses, and when its drain is over.
 //
-// Pure: no socket, no timer, no clock. The caller feeds what is left and the time in milliseconds, and closes the clients.
+// Pure: no socket, no timer, no clock. The caller feeds what is left and the time in milliseconds, and dismisses the clients.
 'use strict';
-const { busyClientMs, requestsWaitMs } = require('../base/timeouts.cjs');
+const { busyClientMs } = require('../base/timeouts.cjs');
 
 /** Admitting clients at this rate costs a successor about a fifth of a core. It rises if the spread is too short for it. */
 const usualClientsPerMs = 0.1;
@@ -16,13 +16,14 @@ const slowStepMs = 500;
  * @typedef {object} Remainder
  * @property {Client[]} quietClients have no key, and can go to another worker
  * @property {Client[]} busyClients have no key either, but may be making one
- * @property {boolean} isNeeded is true while a key or one of its clients depends on this worker
- * @property {boolean} hasRequests is true while a response may still announce a key
+ * @property {Client[]} leavingClients have been dismissed, and still have work
+ * @property {boolean} isNeeded is true while a key or one of its clients depends on this worker, or a response may announce a key
  */
 
 /** @template Client */
 class DrainState {
   #keysDeadline = Infinity;
+  #workDeadline = Infinity;
   #deadline = Infinity;
   #clientsPerMs = usualClientsPerMs;
   /** @type {Map<Client, number>} */
@@ -41,10 +42,11 @@ class DrainState {
     this.#startedAt = now;
   }
 
-  /** @param {number} deadline ends the wait for keys. The other clients still leave gradually. */
-  limitKeys(deadline) {
-    this.#keysDeadline = Math.min(this.#keysDeadline, deadline);
-    this.limit(Math.max(deadline, this.#startedAt + this.#spreadMs + busyClientMs));
+  /** @type {(keysDeadline: number, workDeadline: number) => void} The clients still leave gradually after these times. */
+  limitWaits(keysDeadline, workDeadline) {
+    this.#keysDeadline = Math.min(this.#keysDeadline, keysDeadline);
+    this.#workDeadline = Math.min(this.#workDeadline, workDeadline);
+    this.limit(Math.max(keysDeadline, workDeadline + this.#spreadMs, this.#startedAt + this.#spreadMs + busyClientMs));
   }
 
   /** @param {number} deadline */
@@ -52,20 +54,22 @@ class DrainState {
     this.#deadline = Math.min(this.#deadline, deadline);
   }
 
-  /** @type {(remainder: Remainder<Client>, now: number) => { leavers: Client[], waitMs?: number }} The last step has no wait. */
-  step({ quietClients, busyClients, isNeeded, hasRequests }, now) {
-    const keylessCount = quietClients.length + busyClients.length;
-    const awaitsKeys = now < this.#keysDeadline;
-    const isAwaited = awaitsKeys && (isNeeded || (hasRequests && now < this.#startedAt + requestsWaitMs));
-    if (now >= this.#deadline || (keylessCount === 0 && !isAwaited)) return { leavers: [] };
+  /**
+   * If `cutsWork` is true, the leavers are closed at once. The last step has no wait.
+   * @type {(remainder: Remainder<Client>, now: number) => { leavers: Client[], cutsWork?: boolean, waitMs?: number }}
+   */
+  step({ quietClients, busyClients, leavingClients, isNeeded }, now) {
+    const keylessCount = quietClients.length + busyClients.length + leavingClients.length;
+    const [awaitsKeys, cutsWork] = [now < this.#keysDeadline, now >= this.#workDeadline];
+    if (now >= this.#deadline || (keylessCount === 0 && !(awaitsKeys && isNeeded))) return { leavers: [] };
     this.#busySince = new Map(busyClients.map((client) => [client, this.#busySince.get(client) ?? now]));
     const overdueClients = busyClients
       .filter((client) => !awaitsKeys || now >= Number(this.#busySince.get(client)) + busyClientMs);
-    const candidates = [...quietClients, ...overdueClients];
+    const candidates = [...quietClients, ...overdueClients, ...cutsWork ? leavingClients : []];
     this.#clientsPerMs = Math.max(this.#clientsPerMs, keylessCount / this.#spreadMs);
     const leavers = candidates.splice(0, Math.ceil(this.#clientsPerMs * (now - (this.#backlogAt ?? now - stepMs))));
     this.#backlogAt = candidates.length > 0 ? now : undefined;
-    return { leavers, waitMs: Math.min(keylessCount > 0 ? stepMs : slowStepMs, this.#deadline - now) };
+    return { leavers, cutsWork, waitMs: Math.min(keylessCount > 0 ? stepMs : slowStepMs, this.#deadline - now) };
   }
 }
 

@@ -79,6 +79,7 @@ class Lifetime {
   #expectsRefusal = false;
   #hasSearched = false;
   #hasBeenUsed = false;
+  #hasListened = false;
 
   /**
    * @param {import('../integration.cjs').Integration} integration
@@ -101,6 +102,11 @@ class Lifetime {
   /** True if the server listens, or has an engine to which the application passes the requests. */
   get mayServe() {
     return this.isListening || [...this.engines.values()].includes(undefined);
+  }
+
+  /** True if the server has listened, and all its ports are closed. Its clients may still be connected. */
+  get hasLostPort() {
+    return this.#hasListened && [...this.engines.values()].every((server) => server && !server.listening);
   }
 
   /** Where the server listens, for the operator. */
@@ -248,6 +254,7 @@ class Lifetime {
   #startServing() {
     const [[engine, server]] = this.engines;
     const { recovery, hasDefaultParser } = this.#integration;
+    this.#hasListened ||= Boolean(server?.listening);
     // A server that has stopped listening has no address, and its next child must join the same group.
     this.#group ??= groupToServe(this.name, server?.address());
     this.child?.cutOffReaders();
@@ -322,6 +329,7 @@ class Lifetime {
     this.#predecessor = undefined;
     affinity?.setChild(child);
     addChild(child, serves ? integration : undefined);
+    if (this.hasLostPort) integration.reportReadiness();
   }
 
   /** @param {Child} child */

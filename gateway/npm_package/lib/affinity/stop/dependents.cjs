@@ -7,6 +7,7 @@
 const { performance } = require('node:perf_hooks');
 const { sessionOf } = require('../../base/internals.cjs');
 const { isWorker } = require('../../process/groups.cjs');
+const { dismiss } = require('../../process/work.cjs');
 const { within } = require('../keys/waits.cjs');
 
 /**
@@ -14,6 +15,7 @@ const { within } = require('../keys/waits.cjs');
  * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
  * @typedef {object} Answer
  * @property {string[]} keyedIds those of the question's sessions that have a key here
+ * @property {string[]} [dismissedIds] those of its leaving sessions that this worker will close, once their work here has ended
  * @property {number} carriedCount the sessions whose WebSocket the asker carries, and must wait for
  * @property {string} place where this worker shares its port, or an empty string
  * @property {boolean} isStopping
@@ -22,7 +24,7 @@ const { within } = require('../keys/waits.cjs');
 
 /** Keeps a draining worker from flooding the others with questions. */
 const roundMs = 1000;
-/** Makes the rounds rarer when they are large. */
+/** The most ids that this worker sends per millisecond. A large round delays the next one. */
 const idsPerMsMax = 20;
 /** Keeps a blocked worker, or a rule `has` that hangs, from delaying a round. */
 const answerWaitMs = 500;
@@ -46,7 +48,7 @@ class Dependents {
   #answers = new Map();
   /** @type {Set<string>} */
   #awaitedWorkers = new Set();
-  #round = { startedAt: 0, nextAt: 0, keylessIds: new Set(), pollCount: 0 };
+  #round = { startedAt: 0, nextAt: 0, keylessIds: new Set(), idleIds: new Set(), pollCount: 0 };
   #affinity;
   #lifetime;
 
@@ -137,8 +139,8 @@ class Dependents {
 
   // -- at the other workers --
 
-  /** @type {(question: { ids: string[], mayDismiss: boolean }, asker: string) => Promise<Answer>} */
-  async #answer({ ids, mayDismiss }, asker) {
+  /** @type {(question: { ids: string[], leavingIds?: string[], mayDismiss: boolean }, asker: string) => Promise<Answer>} */
+  async #answer({ ids, leavingIds, mayDismiss }, asker) {
     await this.#checkReleasedKeys();
     const { drain, keys: { isStopping }, rules } = this.#affinity;
     const [now, askedIds, sessions] = [performance.now(), new Set(ids), this.#sessions];
@@ -153,16 +155,29 @@ class Dependents {
       const mustLeave = !isKeyed && mayDismiss && !carrier.isLate;
       const isDue = mustLeave && !isStopping && !conn.router?.mayMakeKey(now);
       if (isKeyed || isDue) carriedCount++;
-      if (isDue && dismissalCount++ < dismissalsPerRoundMax) conn.router?.close();
+      if (isDue && dismissalCount++ < dismissalsPerRoundMax) this.#dismiss(conn, hasKey);
     }
     const keyedIds = sessions.filter((conn) => askedIds.has(conn.id) && hasKey(conn)).map(({ id }) => id);
-    return { keyedIds, carriedCount, place: this.#place, isStopping, needsPort: drain.isRunning && drain.hasLeftPorts };
+    const leavingSet = new Set(leavingIds);
+    const guests = sessions.filter((conn) => leavingSet.has(conn.id) && conn.router?.isGuest && conn.mirrors.length > 0);
+    for (const conn of guests) this.#dismiss(conn, hasKey);
+    const [dismissedIds, needsPort] = [guests.map(({ id }) => id), drain.isRunning && drain.hasLeftPorts];
+    return { keyedIds, dismissedIds, carriedCount, place: this.#place, isStopping, needsPort };
+  }
+
+  /** @type {(conn: Connection, hasKey: (conn: Connection) => boolean) => void} A client stays if it gets a key meanwhile. */
+  #dismiss(conn, hasKey) {
+    const stays = () => hasKey(conn) && conn.work?.recall() !== false;
+    if (!stays()) dismiss(conn, () => stays() || conn.router?.close());
   }
 
   // -- at the draining worker --
 
-  /** Asks the other workers, if a round is due. */
-  async refresh() {
+  /**
+   * Asks the other workers, if a round is due.
+   * @param {WeakSet<Connection>} leavingClients
+   */
+  async refresh(leavingClients) {
     const startedAt = performance.now();
     if (startedAt < this.#round.nextAt) return;
     await this.#checkReleasedKeys();
@@ -172,19 +187,23 @@ class Dependents {
     for (const conn of sharedSessions) if (this.#hasKeyHere(conn, startedAt)) keylessIds.delete(conn.id);
     this.#recentPollIds.clear();
     const [ids, workers] = [[...keylessIds], this.#affinity.workers.peers.map(({ id }) => id)];
-    for (const answer of await Promise.all(workers.map((worker) => within(this.#ask(worker, ids), answerWaitMs)))) {
+    const leavingIds = sharedSessions.filter((conn) => leavingClients.has(conn) && !conn.router?.isGuest).map(({ id }) => id);
+    const idleIds = new Set(leavingIds);
+    for (const answer of await Promise.all(workers.map((worker) => within(this.#ask(worker, ids, leavingIds), answerWaitMs)))) {
       for (const id of answer?.keyedIds ?? ids) keylessIds.delete(id);
+      for (const id of answer?.dismissedIds ?? []) idleIds.delete(id);
     }
     for (const worker of this.#answers.keys()) if (!workers.includes(worker)) this.#answers.delete(worker);
     const nextAt = startedAt + roundMs + ids.length * workers.length / idsPerMsMax;
-    this.#round = { startedAt, nextAt, keylessIds, pollCount: [...pollIds].filter((id) => !keylessIds.has(id)).length };
+    const pollCount = [...pollIds].filter((id) => !keylessIds.has(id)).length;
+    this.#round = { startedAt, nextAt, keylessIds, idleIds, pollCount };
   }
 
-  /** @type {(worker: string, ids: string[]) => Promise<Answer | undefined>} */
-  async #ask(worker, ids) {
+  /** @type {(worker: string, ids: string[], leavingIds: string[]) => Promise<Answer | undefined>} */
+  async #ask(worker, ids, leavingIds) {
     if (this.#awaitedWorkers.has(worker)) return undefined;
     this.#awaitedWorkers.add(worker);
-    const answer = await this.#affinity.workers.ask(worker, { kind: 'dependents', ids, mayDismiss: this.mayDismiss });
+    const answer = await this.#affinity.workers.ask(worker, { kind: 'dependents', ids, leavingIds, mayDismiss: this.mayDismiss });
     this.#awaitedWorkers.delete(worker);
     this.#answers.set(worker, answer);
     return answer;
@@ -199,6 +218,11 @@ class Dependents {
   isKeyless(conn) {
     const { startedAt, keylessIds } = this.#round;
     return !this.#hasKeyHere(conn, startedAt) && (!conn.router?.isShared || keylessIds.has(conn.id));
+  }
+
+  /** @type {(conn: Connection) => boolean} true for a leaving client until no other worker has a socket of it */
+  mayWorkElsewhere({ id, router }) {
+    return Boolean(router?.isShared && !router.isGuest) && !this.#round.idleIds.has(id);
   }
 
   /** The keys that have clients, or whose clients may be reloading their pages. */

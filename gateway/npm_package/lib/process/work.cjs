@@ -1,0 +1,142 @@
+// Watches the work that this process does for its clients, so that a stop can wait for it. It drives work_ledger.cjs.
+//
+// Limits: a handler that neither returns a promise nor owes an ack counts as finished when it returns.
+'use strict';
+const { performance } = require('node:perf_hooks');
+const { clearInterval, setImmediate, setInterval } = require('node:timers');
+const { inspect, types: { isPromise } } = require('node:util');
+const { withoutContext } = require('../base/context.cjs');
+const { busyClientMs } = require('../base/timeouts.cjs');
+const { ClientWork } = require('./work_ledger.cjs');
+
+/**
+ * @typedef {import('./work_ledger.cjs').Task} Task
+ * @typedef {{ work?: Work | null }} Session The field is null until the session has work, and missing outside gossamer.
+ */
+
+/** Frees the tasks that end without notice. A stop also sweeps at each of its steps. */
+const sweepMs = 1000;
+const briefly = { depth: 0, customInspect: false, colors: false, maxArrayLength: 0, maxStringLength: 0, breakLength: Infinity };
+const now = () => performance.now();
+
+/** @type {Set<Work>} the work of all clients that have had a task since the last sweep, also of those that have left */
+const activeWork = new Set();
+/** @type {NodeJS.Timeout | undefined} */
+let sweeper;
+let [skippedCount, cutCount] = [0, 0];
+
+/** @param {Promise<unknown>} promise Node has no other way to read this without marking a rejection as handled. */
+const isPending = (promise) => /^[^{]*\{\s*<pending>/.test(inspect(promise, briefly));
+
+class Work extends ClientWork {
+  /** @type {(() => void) | undefined} closes a dismissed client */
+  close;
+  /** True if the client's `disconnect` handlers must not run. */
+  isSilent = false;
+  isActive = false;
+  /** @type {Map<Task, Promise<unknown> | WeakRef<Promise<unknown>>>} A sweep weakens them, because some never settle. */
+  #promises = new Map();
+
+  /** @type {(promise?: Promise<unknown>) => Task} */
+  start(promise) {
+    const task = this.begin(promise !== undefined, now());
+    if (promise) this.#promises.set(task, promise);
+    if (!this.isActive) activate(this);
+    return task;
+  }
+
+  /** @param {Task} task */
+  finish(task) {
+    if (task.isPromise) this.#promises.delete(task);
+    this.end(task, now);
+    if (this.mayClose) this.closeSoon();
+  }
+
+  /** An event that Socket.IO has taken reaches its handler some ticks later, and may still begin a task. */
+  closeSoon() {
+    setImmediate(() => this.mayClose && this.close?.());
+  }
+
+  sweep() {
+    for (const [task, reference] of this.#promises) {
+      const promise = reference instanceof WeakRef ? reference.deref() : reference;
+      if (!promise || !isPending(promise)) this.finish(task);
+      else if (promise === reference) this.#promises.set(task, new WeakRef(promise));
+    }
+    for (const task of this.expired(now())) this.finish(task);
+  }
+}
+
+/** @param {Work} work */
+function activate(work) {
+  work.isActive = true;
+  activeWork.add(work);
+  sweeper ??= withoutContext(() => setInterval(sweepWork, sweepMs).unref());
+}
+
+function sweepWork() {
+  for (const work of activeWork) {
+    work.sweep();
+    work.isActive = work.tasks.size > 0;
+    if (!work.isActive) activeWork.delete(work);
+  }
+  if (activeWork.size > 0) return;
+  clearInterval(sweeper);
+  sweeper = undefined;
+}
+
+/** @param {Session} session */
+const workOf = (session) => (session.work ??= new Work());
+
+/** @type {import('../base/internals.cjs').WorkHooks} */
+const workHooks = {
+  admits({ work }) {
+    if (!work?.dismissal) return true;
+    if (!work.dismissal.hasSkipped) work.sweep();
+    const verdict = work.admit(now());
+    if (verdict === 'skip') skippedCount++;
+    return verdict === 'run';
+  },
+  begin(session) {
+    const work = workOf(session);
+    const task = work.start();
+    return () => work.finish(task);
+  },
+  noteResult(session, handler, result) {
+    if (!isPromise(result)) return;
+    const work = workOf(session);
+    const task = work.start(result);
+    // Only the promise of an async function is known to have no other observer, which could handle its rejection.
+    if (Reflect.get(handler, Symbol.toStringTag) === 'AsyncFunction') result.finally(() => work.finish(task));
+  },
+};
+
+/**
+ * Calls `close` at the client's next moment without work, and again at later ones until the client is closed or recalled.
+ * @type {(session: Session, close: () => void, patienceMs?: number) => Work}
+ */
+function dismiss(session, close, patienceMs = busyClientMs) {
+  const work = workOf(session);
+  work.close = close;
+  work.dismiss(patienceMs, now());
+  if (work.mayClose) work.closeSoon();
+  return work;
+}
+
+/** @param {Session} session is about to be closed, although it may have work. That work is then no longer awaited. */
+function noteCut({ work }) {
+  if (!work?.tasks.size) return;
+  cutCount++;
+  for (const task of work.tasks) work.finish(task);
+}
+
+const countBusyClients = () => [...activeWork].filter(({ tasks }) => tasks.size > 0).length;
+
+/** Returns how many events were left out, and how many clients were closed with work, since the last call. */
+function takeLosses() {
+  const losses = { skippedCount, cutCount };
+  skippedCount = cutCount = 0;
+  return losses;
+}
+
+module.exports = { Work, countBusyClients, dismiss, noteCut, sweepWork, takeLosses, workHooks };
