@@ -59,6 +59,7 @@ nav:
       - Emitting from jobs: node-emitting.md
       - Affinity: affinity.md
       - Deploying: node-deployment.md
+      - Coming from pm2: pm2.md
       - Porting to C++: migrating-from-node.md
       - Redis: redis.md
   - Backends:

@@ -181,13 +181,14 @@ class tidy(unittest.TestCase):
     def test_layers_of_the_npm_package(self):
         def package(changes):
             files = {"index.cjs": "require('./lib/engine/a.cjs');", "lib/engine/a.cjs": "require('../base/a.cjs');",
-                     "lib/base/a.cjs": "require('./b.cjs');", "lib/base/b.cjs": "/** @type {import('../engine/a.cjs')} */"}
+                     "lib/base/a.cjs": "require('./b.cjs');", "lib/base/b.cjs": "/** @type {import('./a.cjs')} */"}
             return {f"gateway/npm_package/{name}": text for name, text in (files | changes).items()}
 
         self.assertEqual(self.problems(layers.check, package({})), [])
         for target, words in (("../engine/a.cjs", "b.cjs:2: base may not require"), ("../../index.cjs", "base may not require"),
                               ("./a.cjs", "in a circle"), ("./c.cjs", "no such file")):
             self.expect(layers.check, words, package({"lib/base/b.cjs": f"\nconst load = () => require('{target}');"}))
+        self.expect(layers.check, "may not name a type", package({"lib/base/b.cjs": "/** @type {import('../engine/a.cjs')} */"}))
         for name in ("lib/other/a.cjs", "lib/a.cjs"):
             self.expect(layers.check, "is not in the order", package({name: ""}))
 

@@ -12,7 +12,8 @@ namespace {
 
 using ports_by_host = std::map<std::string, std::set<std::uint16_t>>;
 
-/// Returns nothing if a source, such as a file, may stand for any number of hosts.
+/// Groups the seeds' ports by host. The result is empty if a seed, such as a file, can name several
+/// hosts.
 ports_by_host hosts_in(std::span<const std::string> seeds) {
   ports_by_host hosts;
   for (const std::string& seed : seeds) {

@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { get } from '../../lib/launcher.mjs';
+import { secret } from '../../lib/stage.mjs';
 import { waitFor } from '../../lib/wait.mjs';
 import { Site, allEnded, ask, source, workersIn } from './lib.mjs';
 
@@ -102,7 +103,9 @@ describe('habits', { concurrency: 2 }, () => {
       const start = () => { fs.writeFileSync('migrated', ''); ${source(1)} };
       if (fs.existsSync('migrated')) start();
       else setTimeout(start, 1000, fs.writeFileSync('lock', '', { flag: 'wx' }));`;
-    const site = await new Site(t, { 'app.cjs': text }, { GOSSAMER_CLUSTER_MEMBERS_MIN: '3' }).run(['--workers=3', 'app.cjs']);
+    const address = `127.0.0.1:${await freePorts(3)}`;
+    const env = { ...secret, GOSSAMER_CLUSTER_LISTEN: address, GOSSAMER_CLUSTER_MEMBERS_MIN: '3' };
+    const site = await new Site(t, { 'app.cjs': text }, env).run(['--workers=3', 'app.cjs']);
     assert.equal(site.workers.length, 3);
   });
 

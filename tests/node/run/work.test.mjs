@@ -27,7 +27,7 @@ async function underLoad(t, args, env, durations) {
 /** Begins a handler that runs until the end of its worker. */
 async function beginEndlessHandler(site) {
   const socket = await site.connect();
-  socket.emit('run', 'console.log("begun"), new Promise((resolve) => setTimeout(resolve, 1e9))');
+  socket.emit('run', 'console.log("begun"), new Promise((resolve) => setTimeout(resolve, 1e9))', () => {});
   await site.app.says('begun');
   return socket;
 }
@@ -57,9 +57,10 @@ describe('a reload', { concurrency: 3 }, () => {
     assert.match(await site.reload(), /^0 /);
     await waitFor(() => idleSocket.closedAt.length > 0, 'the close of the idle client');
     while (performance.now() < idleSocket.closedAt[0] + 6000) assert.equal(await ask(socket, 'process.pid'), site.workers[0]);
-    const timer = setInterval(() => socket.volatile.emit('run', 'new Promise((resolve) => setTimeout(resolve, 1500))'), 50);
+    const beginHandler = (code) => socket.emit('run', `new Promise((resolve) => setTimeout(resolve, 1500, ${code}))`, () => {});
+    const timer = setInterval(() => socket.connected && beginHandler('0'), 50);
     t.after(() => clearInterval(timer));
-    socket.emit('run', 'new Promise((resolve) => setTimeout(resolve, 1500, finish("late")))');
+    beginHandler('finish("late")');
     assert.equal(await slowAnswer, 'late');
     await site.app.says(/has not run \d+ events/);
   });

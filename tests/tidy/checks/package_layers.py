@@ -1,4 +1,4 @@
-"""Which folder of the npm package may require which. Types in comments may refer to any folder, because they load nothing."""
+"""Which folder of the npm package may require which. The same holds for types in comments, except for those in UPWARD_TYPES."""
 
 import posixpath
 import re
@@ -7,6 +7,17 @@ LIB = "gateway/npm_package/lib/"
 # Each may require itself and those before it. The package's entry points, outside lib, may require all.
 ORDER = ("base", "child", "process", "engine", "adapter", "affinity", "server", "integration.cjs", "run")
 REQUIRE = re.compile(r"""\brequire\(\s*['"`](\.[^'"`]*)""")
+TYPE_IMPORT = re.compile(r"""(?:\bimport\(|@import .* from )['"](\.[^'"]*\.cjs)""")
+# The files of higher layers whose types a layer names. Pass on only what the lower layer needs, instead of adding to this table.
+UPWARD_TYPES: dict[str, tuple[str, ...]] = {
+    "base": ("engine/connection.cjs",),
+    "child": ("adapter/adapter.cjs", "engine/connection.cjs"),
+    "process": ("integration.cjs", "server/child.cjs"),
+    "engine": ("adapter/mirror.cjs", "affinity/sockets/session_router.cjs", "server/child.cjs"),
+    "adapter": ("affinity/sockets/command_log.cjs", "affinity/sockets/socket_route.cjs", "integration.cjs", "server/child.cjs"),
+    "affinity": ("integration.cjs", "server/child.cjs", "server/lifetime.cjs"),
+    "server": ("integration.cjs",),
+}
 
 
 def layer_of(name):
@@ -30,4 +41,9 @@ def check_file(tree, name):
             neighbours.add(target)
         elif layer_of(target) not in ORDER[: ORDER.index(layer)]:
             problems.append(f"{name}:{line}: {layer} may not require {match[1]}")
+    for match in TYPE_IMPORT.finditer(text):
+        target = posixpath.normpath(posixpath.join(posixpath.dirname(name), match[1]))
+        is_upward = layer_of(target) not in ORDER[: ORDER.index(layer) + 1]
+        if is_upward and target.removeprefix(LIB) not in UPWARD_TYPES.get(layer, ()):
+            problems.append(f"{name}: {layer} may not name a type of {match[1]}")
     return problems, neighbours

@@ -2,7 +2,7 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate, setTimeout } = require('node:timers');
-const { counted, warn } = require('../base/warnings.cjs');
+const { counted, flushWarnings, warn } = require('../base/warnings.cjs');
 const { SharedListeners } = require('./listeners.cjs');
 const { StopState } = require('./stop_state.cjs');
 const { countBusyClients, sweepWork, takeLosses } = require('./work.cjs');
@@ -133,7 +133,9 @@ function apply(effect) {
     case 'handOver': return afterHandovers(() => feed({ kind: 'handedOver' }));
     case 'closeClients': return closeClients();
     case 'moveSessions': return servingIntegrations().forEach(({ drain }) => drain.moveSessions());
-    case 'reportCuts': return reportLosses(true);
+    case 'reportCuts':
+      reportLosses(true);
+      return flushWarnings(); // The exit waits for the child first, and a further signal may end it.
     case 'deliverSigint': return deliver('SIGINT');
     default: return deliver();
   }

@@ -122,7 +122,8 @@ class Inbox {
     if (!hasOwnCallback) this.#scheduleLoneRun();
     const run = this.#loneRun;
     this.#loneRun = undefined;
-    // All reads share one async resource, on which `enterWith` would leave a client's store before Node 24.
+    // This uses a new async resource. Before Node 24, a store from `enterWith` would stay on the one that all reads share, and
+    // reach the next client.
     if (run) captureContext().runInAsyncScope(this.#execute, null, run);
     return run !== undefined;
   };

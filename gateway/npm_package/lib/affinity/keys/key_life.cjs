@@ -176,6 +176,7 @@ class KeyLife {
   }
 
   /**
+   * A released key stays while a member could recreate its state.
    * For example, a game ends while its players stay connected, and one of them sends `rematch`, which has no rule. If the key
    * were free, this worker would create the game anew while another worker could claim it.
    *
