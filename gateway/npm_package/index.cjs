@@ -2,7 +2,7 @@
 'use strict';
 const { EventEmitter } = require('node:events');
 const { setTimeout: delay } = require('node:timers/promises');
-const { asKey, readRules } = require('./lib/affinity/keys/rules.cjs');
+const { applicationKey, asKey, readRules, warnOfNumber } = require('./lib/affinity/keys/rules.cjs');
 const { completeAdapter } = require('./lib/adapter/local_adapter.cjs');
 const { warnOfIgnoredOptions } = require('./lib/child/ignored_options.cjs');
 const { expectsPeers, hasDefaultAdapter, obstacleFor, onNamespace, reportObstacle } = require('./lib/process/fallback.cjs');
@@ -75,12 +75,16 @@ class Gossamer extends EventEmitter {
     if (rulesText) this.#addRules(rulesOfSetting(rulesText, 'GOSSAMER_AFFINITY'));
   }
 
-  /** @param {import('./index.d.cts').AffinityRules} rules */
+  /** @param {import('./lib/affinity/keys/rules.cjs').Rules} rules */
   #addRules(rules) {
     this.#integration?.addRules(rules, (key) => this.emit('keyLost', key));
     if (this.#integration || expectsPeers()) return;
     this.#localKeys ??= new (require('./lib/affinity/local_keys.cjs').LocalKeys)(this.#io);
     this.#localKeys.addRules(rules);
+  }
+
+  get #rules() {
+    return this.#integration?.affinity?.rules ?? this.#localKeys?.rules ?? {};
   }
 
   /** The keys of a server whose child keeps none. */
@@ -129,9 +133,10 @@ class Gossamer extends EventEmitter {
   /** @type {(key: unknown, socket?: import('./lib/base/internals.cjs').Socket) => Promise<boolean>} */
   async claim(key, socket) {
     const affinity = this.#integration?.affinity;
+    warnOfNumber(this.#rules, key);
     if (affinity) return affinity.claim(checkKey(key), socket);
     if (this.#localKeys) {
-      const refusal = this.#localKeys.use(checkKey(key), socket);
+      const refusal = this.#localKeys.use(await this.#localKeys.loaded(checkKey(key)), socket);
       if (refusal) throw refusal;
       return true;
     }
@@ -154,14 +159,14 @@ class Gossamer extends EventEmitter {
   }
 
   keys() {
-    return [...(this.#integration?.affinity?.keys.held ?? this.#ownKeys).keys()];
+    return [...(this.#integration?.affinity?.keys.held ?? this.#ownKeys).keys()].map((key) => applicationKey(this.#rules, key));
   }
 
   async handOver() {
     return this.#integration?.affinity?.handover.run() ?? { handedOver: 0, kept: this.keys().length };
   }
 
-  /** @param {import('./index.d.cts').Options} options */
+  /** @param {import('./index.d.cts').Options | import('./index.d.cts').NumberOptions} options */
   [configureKey]({ redisKey, affinity, ...otherOptions }) {
     const names = Object.keys(otherOptions).join(', ');
     if (names) warnOnce('option_ignored', `attach() ignores ${names}. Its options are redisKey, and affinity with all rules`);
@@ -172,7 +177,7 @@ class Gossamer extends EventEmitter {
 
 /**
  * @param {import('./lib/base/internals.cjs').Server} io
- * @param {import('./index.d.cts').Options} [options]
+ * @param {import('./index.d.cts').Options | import('./index.d.cts').NumberOptions} [options]
  * @returns {Gossamer}
  */
 function attach(io, options) {

@@ -27,7 +27,7 @@ export type Key = string | number;
  * one. Any other result, or an exception, means no key. A promise that rejects or takes 5 s refuses the request or the event.
  * Rules see input that nobody has authenticated. docs/reference/affinity.md has the limits and faults.
  */
-export interface AffinityRules {
+export interface AffinityRules<OwnKey extends Key = string> {
   /**
    * Finds the key of a handshake or an HTTP request. `url` is a `URL` object, and not a string. The rule cannot read the body, or
    * what middleware adds, such as `request.session`.
@@ -59,16 +59,24 @@ export interface AffinityRules {
    * without sockets or requests, and again at growing intervals. Only `false` frees a key. An exception, or a result that is not
    * a boolean, keeps the key and causes a warning. An async answer is ignored if a client has come meanwhile.
    */
-  has?(key: string): boolean | PromiseLike<boolean>;
+  has?(key: OwnKey): boolean | PromiseLike<boolean>;
+  /**
+   * Reads a key's state from your storage, and replaces any copy in your variables. It runs when this worker takes the key,
+   * before its first traffic, and again if it is named after `release`. It is skipped after `restore`, and for keys from `sent`
+   * and `response`. It precedes your checks, so it must create nothing. If it fails or takes 10 s, the traffic is refused.
+   */
+  load?(key: OwnKey): unknown;
   /**
    * Returns a key's state of up to 32 MiB when its worker stops, or `undefined` if it has none. It may be async, and must delete
    * nothing. Maps, sets, dates and binary data arrive, but classes, functions, sockets and timers do not. A method `toJSON`
    * applies, and the first property that it drops causes a warning.
    */
-  save?(key: string): unknown;
+  save?(key: OwnKey): unknown;
   /** Takes the result of another worker's `save`. It may be async. If it throws or rejects, that worker keeps the key. */
-  restore?(key: string, value: any): unknown;
-  /** Without `save`, a worker waits this long for its clients with keys. The default is 0, or an hour in `gossamer reload`. */
+  restore?(key: OwnKey, value: any): unknown;
+  /** If true, `has`, `load`, `save`, `restore`, `keyLost` and `keys()` give you a key that spells a number as that number. */
+  numberKeys?: boolean;
+  /** A worker waits this long for the keys that it does not hand over. The default is 0, or an hour in `gossamer reload`. */
   drainMs?: number;
   /** From this number of keys in the cluster on, whoever has most gets no more. The default is 250,000. */
   keysMax?: number;
@@ -82,7 +90,7 @@ export interface HandoverResult {
 }
 
 /** The gossamer side of one Socket.IO server. Its requests reject before the server listens, and after it has closed. */
-export interface Gossamer {
+export interface Gossamer<OwnKey extends Key = string> {
   on(event: 'gap', listener: (gap: Gap) => void): this;
   once(event: 'gap', listener: (gap: Gap) => void): this;
   off(event: 'gap', listener: (gap: Gap) => void): this;
@@ -91,13 +99,13 @@ export interface Gossamer {
   once(event: 'warning', listener: (warning: Warning) => void): this;
   off(event: 'warning', listener: (warning: Warning) => void): this;
   /** This worker does not hold a key for which it may have state. It has closed the key's clients. */
-  on(event: 'keyLost', listener: (key: string) => void): this;
-  once(event: 'keyLost', listener: (key: string) => void): this;
-  off(event: 'keyLost', listener: (key: string) => void): this;
+  on(event: 'keyLost', listener: (key: OwnKey) => void): this;
+  once(event: 'keyLost', listener: (key: OwnKey) => void): this;
+  off(event: 'keyLost', listener: (key: OwnKey) => void): this;
   /**
-   * Takes a key for this worker. Resolves to false if another worker holds it. Once it has resolved to true, a worker that makes
-   * the same key is the one that loses it. Rejects at the limit of keys, after a signal to stop, during a handover, and when it
-   * reaches too few other workers. The socket is charged for the key, and is one of its clients.
+   * Takes a key for this worker. Resolves to false if another worker holds it. It resolves to true after `load`, and no other
+   * worker can then make the key. Rejects at the limit of keys, after a signal to stop, during a handover, if `load` fails, and
+   * when it reaches too few other workers. The socket is charged for the key, and is one of its clients.
    */
   claim(key: Key, socket?: { readonly nsp: object }): Promise<boolean>;
   /**
@@ -108,7 +116,7 @@ export interface Gossamer {
   /** True if this worker holds the key. In a handover, it is false from the call of `save` on. */
   holds(key: Key): boolean;
   /** The keys that this worker holds. */
-  keys(): string[];
+  keys(): OwnKey[];
   /**
    * Takes no more keys, and hands the present ones over with `save`, or waits for `drainMs`. It never rejects. SIGTERM, SIGINT,
    * `io.close()`, `server.close()` and the end of a worker's primary call it.
@@ -142,10 +150,15 @@ export interface Options {
   affinity?: AffinityRules | string;
 }
 
+export interface NumberOptions extends Omit<Options, 'affinity'> {
+  affinity: AffinityRules<number> & { numberKeys: true };
+}
+
 /**
  * Runs a Socket.IO server on gossamer. Call it before the first client connects. Further calls, also under the preload, return
  * the same object. Where gossamer cannot run, as on macOS and Windows, it warns, and the object works for a single process.
  * Throws if `io` is no server of socket.io 4.6 or a later 4.x, or if the gossamer program is not installed.
  */
+export function attach(io: { readonly sockets: object; of(name: string): object }, options: NumberOptions): Gossamer<number>;
 export function attach(io: { readonly sockets: object; of(name: string): object }, options: Options): Gossamer;
 export function attach(io: { readonly sockets: object; of(name: string): object }): Gossamer;

@@ -21,11 +21,12 @@ struct tenure {
   }
 };
 
-/// What a lookup does if its key has no holder.
+/// The first three say what a lookup does if its key has no holder.
 enum class lookup_mode : std::uint8_t {
-  spread,  // Claims the key, or names a node that has taken fewer keys.
-  claim,   // Claims the key, unless this node is stopping.
-  make,    // Holds the key without a vote, because the application has just made it.
+  spread,   // Claims the key, or names a node that has taken fewer keys.
+  claim,    // Claims the key, unless this node is stopping.
+  make,     // Holds the key without a vote, because the application has just made it.
+  confirm,  // Names the holder once all peers know this node's hold, and it knows theirs.
 };
 
 enum class lookup_result : std::uint8_t {

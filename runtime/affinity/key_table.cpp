@@ -199,6 +199,10 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
   if (kind == change_kind::grant || kind == change_kind::defer) {
     if (own != nullptr && !own->is_held && own->terms.since_us == terms.since_us)
       pending_.at(key).votes[sender] = kind == change_kind::grant;
+    const auto confirmation = confirmations_.find(key);
+    if (confirmation != confirmations_.end() && own != nullptr &&
+        own->terms.since_us == terms.since_us)
+      confirmation->second.votes[sender] = true;
     return;
   }
   record* const known = find(key, sender);
@@ -220,6 +224,7 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
 
 void key_table::locate(const std::string& key, const key_lookup& lookup, time_point now) {
   if (lookup.mode == lookup_mode::make) return make(key, lookup, now);
+  if (lookup.mode == lookup_mode::confirm) return confirm(key, lookup, now);
   if (const auto holder = holder_of(key))
     return listener_.on_located(lookup.number, lookup_result::held, *holder);
   if (lookup_count_ == lookups_max)
@@ -245,6 +250,37 @@ void key_table::make(const std::string& key, const key_lookup& lookup, time_poin
   listener_.on_taken(key, terms);
   hold(key, terms, now);
   listener_.on_located(lookup.number, lookup_result::held, self_);
+}
+
+void key_table::confirm(const std::string& key, const key_lookup& lookup, time_point now) {
+  if (lookup_count_ == lookups_max)
+    return listener_.on_located(lookup.number, lookup_result::unavailable, {});
+  const auto [entry, is_new] = confirmations_.try_emplace(key);
+  ++lookup_count_;
+  entry->second.lookups.emplace_back(lookup, now);
+  if (const record* const own = find(key, self_); is_new && own != nullptr && own->is_held) {
+    entry->second.claimed_at = now;
+    announce({change_kind::claim, key, own->terms});
+    announce({change_kind::hold, key, own->terms});
+  }
+  finish_confirmation(key);
+}
+
+void key_table::finish_confirmation(const std::string& key) {
+  const auto entry = confirmations_.find(key);
+  if (entry == confirmations_.end()) return;
+  pending_key& confirmation = entry->second;
+  const auto holder = holder_of(key);
+  for (auto& [id, peer_state] : peers_) {
+    const bool is_awaited = holder == self_ && peer_state.is_synced;
+    if (is_awaited && !confirmation.votes.contains(id) &&
+        !is_silent(id, peer_state, confirmation.claimed_at))
+      return;
+  }
+  const lookup_result result = holder ? lookup_result::held : lookup_result::unavailable;
+  while (!confirmation.lookups.empty())
+    answer_first(confirmation, result, holder.value_or(node_id{}));
+  confirmations_.erase(entry);
 }
 
 void key_table::hold(const std::string& key, const tenure& terms, time_point now) {
@@ -290,6 +326,7 @@ void key_table::settle(const std::string& key, time_point now) {
     while (holder && !pending.lookups.empty()) answer_first(pending, lookup_result::held, *holder);
     if (pending.lookups.empty()) pending_.erase(entry);
   }
+  finish_confirmation(key);
   grant_next(key);
 }
 
@@ -364,8 +401,14 @@ std::optional<node_id> key_table::choose_taker(const std::string& key, lookup_mo
   return mode == lookup_mode::claim ? self_ : spread_.choose_for(key, self_);
 }
 
-// Also marks the peers whose votes are overdue as silent, so that later claims do not wait for
-// them, and no keys are offered to them.
+// Later claims do not wait for a silent peer, and no keys are offered to it.
+bool key_table::is_silent(const node_id& peer_id, peer& peer_state, time_point claimed_at) {
+  const milliseconds timeout = peer_state.is_synced ? vote_timeout : first_vote_timeout;
+  peer_state.is_silent |= checked_at_ >= std::max(claimed_at, peer_state.asked_at) + timeout;
+  if (peer_state.is_silent) spread_.set_available(peer_id, /*is_available=*/false);
+  return peer_state.is_silent;
+}
+
 bool key_table::has_won(const pending_key& pending) {
   std::size_t silent_count = 0;
   for (auto& [id, peer_state] : peers_) {
@@ -373,11 +416,7 @@ bool key_table::has_won(const pending_key& pending) {
       if (!vote->second) return false;
       continue;
     }
-    const milliseconds timeout = peer_state.is_synced ? vote_timeout : first_vote_timeout;
-    peer_state.is_silent |=
-        checked_at_ >= std::max(pending.claimed_at, peer_state.asked_at) + timeout;
-    if (!peer_state.is_silent) return false;
-    spread_.set_available(id, /*is_available=*/false);
+    if (!is_silent(id, peer_state, pending.claimed_at)) return false;
     ++silent_count;
   }
   return 2 * silent_count < peers_.size() + 1 && member_count_ - silent_count >= members_min_;
@@ -417,6 +456,8 @@ void key_table::expire_lookups(time_point now) {
       answer_first(pending, lookup_result::unavailable);
     settle(key, now);
   }
+  for (auto entry = confirmations_.begin(); entry != confirmations_.end();)
+    finish_confirmation(std::string(entry++->first));
 }
 
 time_point key_table::flush(time_point now) {
@@ -431,7 +472,8 @@ time_point key_table::flush(time_point now) {
     expire_orphans(now);
     expire_lookups(now);
   }
-  time_point wake = pending_.empty() && departures_.empty() ? time_point::max() : check_at_;
+  const bool is_idle = pending_.empty() && confirmations_.empty() && departures_.empty();
+  time_point wake = is_idle ? time_point::max() : check_at_;
   for (auto& [id, peer_state] : peers_) {
     if (peer_state.send_at <= now) {
       peer_state.send_at = time_point::max();

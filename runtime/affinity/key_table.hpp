@@ -7,6 +7,9 @@
 // withdraws when it learns of an older claim. It needs the votes of all peers, but does without
 // those of silent peers if it has a majority. So a frozen node delays only its own keys.
 //
+// A key that is made or marked as used has had no vote. Its `confirm` sends a claim and the hold
+// together. Each peer's answer follows its own holds, so of two makers at most one is confirmed.
+//
 // The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
 // bring them back under a new node. Afterwards they are free, so a partition can give a key two
 // holders. When these meet, a used key wins over an unused key, and then the older hold wins. News
@@ -155,6 +158,11 @@ class key_table {
   [[nodiscard]] bool challenge(const std::string& key, const tenure& own_terms, record& rival);
   void grant_next(const std::string& key);
   void make(const std::string& key, const key_lookup& lookup, time_point now);
+  void confirm(const std::string& key, const key_lookup& lookup, time_point now);
+  /// Answers the lookups of `confirm` once each peer has answered or is silent.
+  void finish_confirmation(const std::string& key);
+  /// Marks a peer as silent if its answer to this claim is overdue, and says whether it is silent.
+  [[nodiscard]] bool is_silent(const node_id& peer_id, peer& peer_state, time_point claimed_at);
   /// Claims a free key for the first waiting lookup that may have it, and answers those before it.
   void begin_claim(const std::string& key, pending_key& pending, time_point now);
   [[nodiscard]] std::optional<node_id> choose_taker(const std::string& key, lookup_mode mode);
@@ -174,6 +182,7 @@ class key_table {
   std::map<node_id, time_point> departures_;  // When each node that may have orphans has gone.
   std::unordered_map<std::string, std::vector<record>> records_;
   std::map<std::string, pending_key> pending_;
+  std::map<std::string, pending_key> confirmations_;
   /// The `since_us`, generation and key of the latest tenures that this node has lost while unused.
   std::set<std::tuple<std::uint64_t, std::uint32_t, std::string>> displaced_;
   std::size_t lookup_count_ = 0;

@@ -105,7 +105,7 @@ class Integration {
     if (io.engine) this.#serve(io.engine);
   }
 
-  /** @type {(rules: import('./affinity/keys/rules.cjs').Rules, onLoss: (key: string) => void) => void} */
+  /** @type {(rules: import('./affinity/keys/rules.cjs').Rules, onLoss: (key: string | number) => void) => void} */
   addRules(rules, onLoss) {
     if (!this.affinity && this.servingChild) {
       throw withCode('called_too_late', new Error('socket.io-gossamer: set affinity before the server listens'));

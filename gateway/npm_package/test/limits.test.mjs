@@ -164,7 +164,7 @@ describe('a handover', () => {
       handlers: new Map(), changes: new Condition(), peers: [], stayingIds: ['other'], tell: nothing, hasStopped: () => false,
       ask: (worker, { kind }, timeoutMs) => within(answers[kind](), timeoutMs),
     });
-    const affinity = { workers, rules: { save }, closing: { check: nothing } };
+    const affinity = { workers, rules: { save }, closing: { check: nothing }, drain: {} };
     affinity.keys = new Keys(affinity);
     affinity.keys.onTaken('game', { isUsed: true });
     const results = [];

@@ -46,6 +46,7 @@ class Driver {
       assert.ok(!input.isRepeated && state.connectCount === 0 && !state.isInMiddleware(this.now));
       while (state.socketCount > 0) state.onSocketEnd();
     }
+    if (verb === 'supersede') while (state.socketCount > 0) state.onSocketEnd();
     if (verb === 'close') this.effects.push(...state.onClose().map((rest) => ['drop', rest]));
   }
 
@@ -98,7 +99,8 @@ for (const [name, steps, expected] of [
   ['one refusal leaves the other CONNECT pending', 'connect:near connect:near refuse', 'deliver1 deliver2 rest'],
   ['the last refusal releases the route', 'connect connect refuse refuse', 'deliver1 deliver2 release rest'],
   ['a CONNECT moves after the refusal of another', 'connect connect:far refuse', 'deliver1 move rest'],
-  ['a CONNECT never moves a socket', 'connect connect:far admit', 'deliver1 deliver2 rest'],
+  ['a CONNECT that has waited replaces the socket', 'connect connect:far admit', 'deliver1 supersede move rest'],
+  ['a later CONNECT never moves a socket', 'connect admit connect:far', 'deliver1 deliver2 rest'],
   ['a move waits for all CONNECTs', 'connect connect admit event:far', 'deliver1 deliver2 awaitAdmission'],
   ['silent middleware closes the client', 'connect connect:far wait:44999 wait:1', 'deliver1 close drop2 rest'],
   ['a release yields to a CONNECT', 'connect admit end connect paused', 'deliver1 release deliver2 rest'],

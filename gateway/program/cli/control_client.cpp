@@ -5,6 +5,7 @@
 #include "gateway/control/socket_path.hpp"
 #include "gateway/server/environment.hpp"
 #include "runtime/base/plain_text.hpp"
+#include "runtime/base/unique_fd.hpp"
 
 #include <algorithm>
 #include <array>
@@ -44,28 +45,49 @@ bool is_trusted(uid_t peer, const fs::path& socket) {
          (::geteuid() == 0 && is_made_by_root(socket.parent_path()));
 }
 
-/// Sends one HTTP request, and reads until the node closes the connection. Returns nothing if no
-/// node answers.
-std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
+/// Returns the connection, or no descriptor if nobody listens.
+unique_fd connect_to(const fs::path& socket, int timeout_seconds) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const control::socket_path path(socket);
-  if (path.text().size() >= sizeof address.sun_path) return std::nullopt;
+  if (path.text().size() >= sizeof address.sun_path) return {};
   path.text().copy(address.sun_path, sizeof address.sun_path - 1);
-  const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return std::nullopt;
-  const timeval timeout{request.timeout_seconds, 0};
-  (void)::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  (void)::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-  std::string answer;
-  ucred peer{};
-  socklen_t peer_size = sizeof peer;
-  const bool is_connected =
-      ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  unique_fd connection(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!connection) return {};
+  const timeval timeout{timeout_seconds, 0};
+  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
+    (void)::setsockopt(connection.get(), SOL_SOCKET, option, &timeout, sizeof timeout);
+  if (::connect(connection.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+    return connection;
   // The socket of a killed server without a cluster is removed, as no later process takes its name.
-  if (!is_connected && errno == ECONNREFUSED && is_single(socket)) (void)::unlink(socket.c_str());
-  if (is_connected && ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0 &&
-      is_trusted(peer.uid, socket)) {
+  if (errno == ECONNREFUSED && is_single(socket)) (void)::unlink(socket.c_str());
+  return {};
+}
+
+std::optional<ucred> peer_of(const unique_fd& connection) {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (::getsockopt(connection.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+    return std::nullopt;
+  return peer;
+}
+
+/// Returns true if the process at the socket has the same working folder as this one.
+bool runs_in_current_folder(const fs::path& socket) {
+  const auto peer = peer_of(connect_to(socket, /*timeout_seconds=*/1));
+  std::error_code ignored;
+  return peer && fs::equivalent(fmt::format("/proc/{}/cwd", peer->pid), ".", ignored);
+}
+
+/// Sends one HTTP request, and reads until the node closes the connection. Returns nothing if no
+/// node answers.
+std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
+  const unique_fd connection = connect_to(socket, request.timeout_seconds);
+  const auto peer = peer_of(connection);
+  if (!peer) return std::nullopt;
+  const int fd = connection.get();
+  std::string answer;
+  if (is_trusted(peer->uid, socket)) {
     const auto text = fmt::format(
         "{} {} HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{}",
         request.method, request.target, request.body.size(), request.body);
@@ -75,15 +97,14 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& re
       answer.append(part.data(), static_cast<std::size_t>(size));
     }
   }
-  ::close(fd);
   constexpr std::string_view version = "HTTP/1.1 ";
   const auto head_end = answer.find("\r\n\r\n");
   if (!answer.starts_with(version) || head_end == std::string::npos) {
-    if (request.is_repeatable || !is_connected) return std::nullopt;
+    if (request.is_repeatable) return std::nullopt;
     return node_answer{unanswered_status, "the node has not answered, but may still do it\n"};
   }
   return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
-                     peer.pid, socket};
+                     peer->pid, socket};
 }
 
 /// Finds out what runs at the control sockets. A frozen server costs a second, so each socket is
@@ -158,6 +179,22 @@ void skip_single_applications(std::vector<fs::path>& sockets, socket_survey& sur
   }
 }
 
+/// Keeps only the sockets of the Node applications that run in the current folder, if any does.
+void prefer_current_folder(std::vector<fs::path>& sockets, socket_survey& survey) {
+  if (sockets.size() < 2) return;
+  std::set<std::string> identities;
+  for (const fs::path& socket : sockets) {
+    if (runs_in_current_folder(socket))
+      identities.insert(survey.application_at(socket).value_or(""));
+  }
+  identities.erase("");
+  if (identities.empty()) return;
+  // The old workers of an application may run in the folder of an earlier release.
+  std::erase_if(sockets, [&](const fs::path& socket) {
+    return !identities.contains(survey.application_at(socket).value_or(""));
+  });
+}
+
 /// Throws if the sockets belong to several applications. An event must not reach the clients of
 /// whichever Node application has the first name.
 void refuse_several_applications(const std::vector<fs::path>& sockets, socket_survey& survey) {
@@ -191,9 +228,11 @@ std::optional<node_answer> ask(const node_request& request) {
   }
   std::sort(sockets.begin(), sockets.end());
   socket_survey survey;
+  if (request.is_for_current_folder && request.node.empty()) prefer_current_folder(sockets, survey);
   if (request.preferred.empty())
     skip_single_applications(sockets, survey, request.needs_one_application);
-  if (request.needs_one_application) refuse_several_applications(sockets, survey);
+  if (request.needs_one_application || (request.is_for_current_folder && request.preferred.empty()))
+    refuse_several_applications(sockets, survey);
   if (request.preferred.empty()) refuse_ambiguity(sockets, survey);
   // A frozen node is asked last. An event keeps the order, as the next node may belong to another
   // application than the frozen one.

@@ -20,6 +20,9 @@ struct node_request {
   bool allows_single = false;  // If true, a single server may answer too. Its name is its pid.
   /// If true, the user must choose a node where several Node applications run.
   bool needs_one_application = false;
+  /// If true, and no node is named, the Node application that runs in the current folder is asked.
+  /// If none does, the user must choose among several.
+  bool is_for_current_folder = false;
   /// If true, the next node gets a request that a node has taken but not answered.
   bool is_repeatable = true;
   int timeout_seconds = 5;  // Each node has this time to answer.

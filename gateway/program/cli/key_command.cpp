@@ -17,11 +17,13 @@ std::optional<int> run_key_command(int argc, char** argv) {
                        .method = "POST",
                        .target = "/key",
                        .allows_single = true,
-                       .needs_one_application = true};
+                       .needs_one_application = true,
+                       .is_for_current_folder = true};
   bool as_json = false;
   app.add_option("key", request.body, "the key; put -- before one that begins with -")->required();
   app.add_flag("--json", as_json, "for programs");
-  app.add_option("--node", request.node, "the node to ask; otherwise the first that answers");
+  app.add_option("--node", request.node,
+                 "the node to ask; otherwise one of this folder's application");
   app.add_option("--dir", request.folder, "the option cluster_control_dir of the node");
   try {
     app.parse(argc - 1, argv + 1);

@@ -188,6 +188,7 @@ int command_set::run() {
     request_.target = "/leave";
     return print(request_);
   }
+  request_.is_for_current_folder = true;
   request_.target =
       "/" + app.get_subcommands().front()->get_name() + (prints_json_ ? "?json=1" : "");
   return is_watching_ ? watch(request_) : print(request_);

@@ -105,6 +105,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
                        .method = "POST",
                        .target = "/trace",
                        .allows_single = true,
+                       .is_for_current_folder = true,
                        .timeout_seconds = 1};
   bool as_json = false;
   int duration_ms = 0;
@@ -119,7 +120,9 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   app.add_option("--duration", duration_ms, "end after this time, as 30s; otherwise at Ctrl-C")
       ->transform(in_milliseconds(/*needs_unit=*/true))
       ->check(CLI::Range(1, INT_MAX));
-  app.add_option("--node", request.node, "the node to ask; otherwise the first that answers");
+  app.add_option(
+      "--node", request.node,
+      "the node to ask; otherwise one of this folder's application, or the first that answers");
   app.add_option("--dir", request.folder, "the option cluster_control_dir of the node");
   ignore_leading_zeros(app);
   try {

@@ -41,8 +41,9 @@ send_status session_gate::send(std::span<const shared_frame> frames) {
 
 send_status session_gate::write(std::span<const shared_frame> frames) {
   if (session_ == nullptr) return send_status::closed;
+  if (is_discarding_) return send_status::queued;
   for (const shared_frame& frame : frames) sent_bytes_ += frame.size_bytes();
-  if (round_ == 0) return session_->send(frames);
+  if (round_ == 0 && withhold_count_ == 0) return session_->send(frames);
   for (const shared_frame& frame : frames) {
     held_frames_.push_back({round_, frame});
     held_bytes_ += frame.size_bytes();
@@ -79,8 +80,21 @@ send_status session_gate::send_held(std::uint64_t round) {
 
 void session_gate::release(std::uint64_t round) {
   std::erase(open_rounds_, round);
+  if (withhold_count_ != 0) return;
   const std::uint64_t last_ended = open_rounds_.empty() ? round_ : open_rounds_.front() - 1;
   if (session_ != nullptr && send_held(last_ended) == send_status::over_limit) check_budget();
+}
+
+void session_gate::withhold(from_app::withhold_action action) {
+  if (action == from_app::withhold_action::begin) {
+    ++withhold_count_;
+  } else if (action == from_app::withhold_action::discard) {
+    is_discarding_ = true;
+    held_frames_ = {};
+    held_bytes_ = 0;
+  } else if (withhold_count_ != 0 && --withhold_count_ == 0) {
+    release(/*round=*/0);
+  }
 }
 
 void session_gate::await_drain() {

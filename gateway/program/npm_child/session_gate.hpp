@@ -52,6 +52,8 @@ class session_gate final : public engine_session {
     open_rounds_.clear();
     release(round_);
   }
+  /// Makes packets wait for the application, besides any round; see `from_app::withhold`.
+  void withhold(from_app::withhold_action action);
   /// Returns true if all packets so far are in the session's queue, or have left that queue.
   [[nodiscard]] bool is_direct() const { return !is_diverted_ && held_frames_.empty(); }
   /// Sends the application one `drained`, as soon as no packet waits and a WebSocket or a poll
@@ -93,6 +95,8 @@ class session_gate final : public engine_session {
   bool is_diverted_ = false;
   bool has_lost_packet_ = false;
   bool awaits_drain_ = false;
+  bool is_discarding_ = false;
+  std::uint32_t withhold_count_ = 0;
   const std::uint8_t revision_;
   const session_id id_;
   gate_context& context_;

@@ -52,6 +52,37 @@ TEST(KeyTable, WithdrawnClaimsOfARivalCauseFewNewClaims) {
   EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
 }
 
+TEST(KeyTable, OfTwoNodesThatMakeAKeyOnlyOneIsConfirmed) {
+  table_network nodes(3);
+  --nodes[1].clock_us;
+  for (const std::size_t node : {0U, 1U}) nodes.locate(node, "game", lookup_mode::make);
+  const auto numbers = {nodes.locate(0, "game", lookup_mode::confirm),
+                        nodes.locate(1, "game", lookup_mode::confirm)};
+  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), std::nullopt);
+  nodes.run();
+  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(1));
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
+TEST(KeyTable, AConfirmedKeyCannotBeMadeElsewhere) {
+  table_network nodes(3);
+  nodes.ask(0, "game");
+  nodes.use(0, "game", nodes[0].keys.at("game"));
+  EXPECT_EQ(nodes.ask(0, "game", lookup_mode::confirm), nodes.held_by(0));
+  EXPECT_EQ(nodes.answer(nodes.locate(1, "game", lookup_mode::make)), nodes.held_by(0));
+}
+
+TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstConfirmation) {
+  table_network nodes(3);
+  nodes[2].is_frozen = true;
+  for (const char* key : {"first", "second"}) nodes.locate(0, key, lookup_mode::make);
+  const auto number = nodes.locate(0, "first", lookup_mode::confirm);
+  nodes.run(2 * key_table::vote_timeout);
+  EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
+  EXPECT_EQ(nodes.ask(0, "second", lookup_mode::confirm), nodes.held_by(0));
+  EXPECT_EQ(nodes.ask(0, "free", lookup_mode::confirm), unavailable_answer);
+}
+
 TEST(KeyTable, OnlyItsHolderReleasesAKey) {
   table_network nodes(2);
   nodes.ask(0, "game");

@@ -22,8 +22,9 @@ const { Keys, callApplication, claimantOf } = require('./keys/keys.cjs');
 const { watchOtherPorts } = require('./requests/other_ports.cjs');
 const { onKick, onKicked } = require('./sockets/kicks.cjs');
 const { Questions } = require('./sockets/questions.cjs');
-const { keyOf, readsSocket } = require('./keys/rules.cjs');
+const { applicationKey, keyOf, readsSocket } = require('./keys/rules.cjs');
 const { SessionRouter } = require('./sockets/session_router.cjs');
+const { StrayBroadcasts } = require('./sockets/stray_broadcasts.cjs');
 const { Tunnels } = require('./requests/tunnels.cjs');
 const { Workers } = require('./keys/workers.cjs');
 const { withCode } = require('../base/warnings.cjs');
@@ -44,7 +45,9 @@ const classHooks = {
     if (affinity?.rules.sent) affinity.onSent(event, () => [socket.conn.routeOf(socket)]);
   },
   broadcast({ adapter, rooms, exceptRooms: except }, event) {
-    affinities.get(adapter.nsp?.server)?.onSent(event, () => {
+    const affinity = affinities.get(adapter.nsp?.server);
+    affinity?.strayBroadcasts.check(adapter.nsp, rooms, except);
+    affinity?.onSent(event, () => {
       /** @type {(SocketRoute | undefined)[]} */
       const routes = [];
       if (rooms.size === 0) return routes; // An event for all sockets ties none of them to its key.
@@ -63,6 +66,7 @@ class Affinity {
   workers = new Workers();
   keys = new Keys(this);
   collisions = new Collisions(this);
+  strayBroadcasts = new StrayBroadcasts(this.keys);
   handover = new Handover(this);
   tunnels = new Tunnels(this.workers, (tunnel, copy, front) => this.entranceAt(copy.entrance).serveTunnel(tunnel, copy, front),
     () => this.noteRequestEnd());
@@ -71,7 +75,7 @@ class Affinity {
   assumeIdentity = assumeIdentity;
   /** @type {Entrance[]} one for each port of the server */
   #entrances = [];
-  /** @type {WeakSet<import('./keys/keys.cjs').HeldKey>} the keys of whose use the child is known to have heard */
+  /** @type {WeakSet<import('./keys/keys.cjs').HeldKey>} the keys of whose use all workers have heard */
   #confirmedEntries = new WeakSet();
   #delayedClose = new DelayedClose();
   #integration;
@@ -80,7 +84,7 @@ class Affinity {
   /**
    * @param {import('../integration.cjs').Integration} integration
    * @param {import('../base/internals.cjs').Release} release
-   * @param {(key: string) => void} onLoss
+   * @param {(key: string | number) => void} onLoss
    */
   constructor(integration, release, onLoss) {
     const { io, lifetime } = integration;
@@ -118,7 +122,7 @@ class Affinity {
 
   /** @param {string} key */
   emitLoss(key) {
-    callApplication(() => this.#onLoss(key));
+    callApplication(() => this.#onLoss(applicationKey(this.rules, key)));
   }
 
   // -- the server --
@@ -200,21 +204,24 @@ class Affinity {
   // -- keys --
 
   /**
-   * Applies the rule `sent` to an event of the server.
+   * Applies the rule `sent` to an event of the server, before it is sent.
    * @param {unknown[]} event
    * @param {() => (SocketRoute | undefined)[]} findReceivers names the sockets that use the key from now on
+   * @param {Connection} [formerReceiver] gets the event although its socket has moved away
    */
-  onSent(event, findReceivers) {
-    const result = keyOf(this.rules.sent, event);
+  onSent(event, findReceivers, formerReceiver) {
+    const result = keyOf(this.rules, 'sent', event);
     if (!result) return;
-    const routes = findReceivers();
+    const routes = findReceivers().flatMap((route) => route ?? []);
     const make = (/** @type {string} */ key) => {
       if (key) this.keys.make(key, claimantOf(routes[0]?.router.request, routes[0]?.socket));
       const entry = this.keys.held.get(key);
-      if (entry) for (const route of routes) if (route) guard(route.router.conn, () => route.join(entry));
+      if (entry) for (const route of routes) guard(route.router.conn, () => route.join(entry));
+      return entry?.vote;
     };
-    if (typeof result === 'string') make(result);
-    else result.then(make, (failure) => this.keys.noteRefusal(failure, ''));
+    const vote = typeof result === 'string' ? make(result)
+      : result.then(make, (failure) => void this.keys.noteRefusal(failure, ''));
+    if (vote) this.collisions.withhold(formerReceiver ? [formerReceiver] : routes.map(({ router }) => router.conn), vote);
   }
 
   /** @type {(key: string, socket?: Socket) => Promise<boolean>} */
@@ -222,9 +229,9 @@ class Affinity {
     if (this.#integration.lifetime.mayServe) this.startChild();
     if (!this.workers.child) throw withCode('not_listening', new Error('socket.io-gossamer: the server does not listen'));
     // A reload may drain for an hour, during which the handlers that make games must not fail.
-    if (this.drain.isRetiring && !this.rules.save && !this.keys.held.has(key)) {
+    if (this.drain.isRetiring && (!this.rules.save || this.handover.hasFailed) && !this.keys.held.has(key)) {
       if (await this.keys.hasHolder(key)) return this.keys.held.has(key) && this.claim(key, socket);
-      const refusal = await this.keys.make(key, claimantOf(socket?.request, socket));
+      const refusal = await this.keys.make(key, claimantOf(socket?.request, socket), false);
       if (refusal) throw refusal;
     }
     const holders = this.keys.holders(key, claimantOf(socket?.request, socket), false, false);
@@ -236,11 +243,9 @@ class Affinity {
     }
     if (typeof holder === 'string') return false;
     this.keys.use(holder);
-    // Until the child knows that the key is used, it yields the key to any worker that makes it.
-    const { child } = this.workers;
-    if (child && !this.#confirmedEntries.has(holder)) {
-      await new Promise((resolve) => child.afterRoundTrip(() => resolve(undefined)));
-      this.#confirmedEntries.add(holder);
+    // Until the other workers know that the key is used, any of them can make it.
+    if (!this.#confirmedEntries.has(holder)) {
+      if (await this.keys.confirm(key)) this.#confirmedEntries.add(holder);
       return this.claim(key, socket);
     }
     socket?.conn.routeOf(socket)?.join(holder);

@@ -8,8 +8,8 @@ const { wrap } = require('../base/internals.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 const { onEngine, onNamespace } = require('../process/fallback.cjs');
 const { urlOf } = require('./requests/request_copy.cjs');
-const { Keys, usualKeysMax } = require('./keys/keys.cjs');
-const { watchResponse } = require('./requests/responses.cjs');
+const { Keys, callApplication, usualKeysMax } = require('./keys/keys.cjs');
+const { refuseRequest, watchResponse } = require('./requests/responses.cjs');
 const { Refusal, keyOf } = require('./keys/rules.cjs');
 const { Workers } = require('./keys/workers.cjs');
 
@@ -40,8 +40,11 @@ class LocalKeys {
       io.engine.prependListener('connection', (/** @type {any} */ conn) => this.#handshakes.set(conn, conn.request));
       if (!io.httpServer) return;
       wrap(io.httpServer, 'emit', (server, emit, args) => {
-        if (args[0] === 'request' && !args[1].url.startsWith(io.path())) this.#onRequest(args[1], args[2]);
-        return emit.apply(server, args);
+        const isRoute = args[0] === 'request' && !args[1].url.startsWith(io.path());
+        const loading = isRoute && this.#onRequest(args[1], args[2]);
+        if (!loading) return emit.apply(server, args);
+        loading.then(() => callApplication(() => emit.apply(server, args)), (refusal) => refuseRequest(args[2], refusal));
+        return true;
       });
     });
   }
@@ -97,8 +100,23 @@ class LocalKeys {
     return undefined;
   }
 
+  /** @type {(result: string | Promise<string>) => string | Promise<string>} a rule's result, which waits for the rule `load` */
+  loaded(result) {
+    if (!this.rules.load) return result;
+    if (typeof result !== 'string') return result.then((key) => this.loaded(key));
+    if (!result || this.#keys.active(result) || !this.#take(result)) return result;
+    return this.#keys.own(result).then(() => result, (failure) => {
+      throw this.#keys.noteRefusal(failure, result);
+    });
+  }
+
   /** @type {(key: string) => Refusal | undefined} The server's own mention of a key does not cancel its release. */
-  #make = (key) => (this.#keys.held.get(key)?.isReleased ? undefined : this.use(key));
+  #make = (key) => {
+    if (this.#keys.held.get(key)?.isReleased) return undefined;
+    const [refusal, entry] = [this.use(key), this.#keys.held.get(key)];
+    if (entry && !entry.loading) entry.isLoaded = true;
+    return refusal;
+  };
 
   /** @param {import('../base/internals.cjs').Namespace} nsp */
   #watchNamespace(nsp) {
@@ -106,8 +124,8 @@ class LocalKeys {
     const firstKeys = new WeakMap();
     const findKey = async (/** @type {Socket} */ { conn, handshake }) => {
       const request = this.#handshakes.get(conn);
-      const key = await keyOf(this.rules.connect, [nsp.name, handshake.auth]);
-      return key || !request ? key : keyOf(this.rules.request, [urlOf(request), request]);
+      const key = await keyOf(this.rules, 'connect', [nsp.name, handshake.auth]);
+      return this.loaded(key || !request ? key : keyOf(this.rules, 'request', [urlOf(request), request]));
     };
     nsp.use((/** @type {any} */ socket, /** @type {(failure?: Error) => void} */ next) => {
       findKey(socket).then((key) => {
@@ -125,7 +143,7 @@ class LocalKeys {
 
   /** @param {Socket} socket */
   #watchSocket(socket) {
-    const onSent = (/** @type {unknown[]} */ ...event) => withKey(keyOf(this.rules.sent, event), this.#make);
+    const onSent = (/** @type {unknown[]} */ ...event) => withKey(keyOf(this.rules, 'sent', event), this.#make);
     /** @type {Promise<void> | undefined} the last event that waits for an async rule. Later events must not overtake it. */
     let lastEvent;
     socket.use((/** @type {unknown[]} */ event, /** @type {(failure?: Error) => void} */ next) => {
@@ -137,7 +155,7 @@ class LocalKeys {
           ack(...args);
         };
       }
-      const findKey = () => keyOf(this.rules.event, data, socket);
+      const findKey = () => this.loaded(keyOf(this.rules, 'event', data, socket));
       const deliver = (/** @type {string} */ key) => next(this.use(key, socket));
       const result = lastEvent ? lastEvent.then(findKey) : findKey();
       if (typeof result === 'string') deliver(result);
@@ -150,13 +168,18 @@ class LocalKeys {
     });
   }
 
-  /** @type {(request: import('node:http').IncomingMessage, response: import('node:http').ServerResponse) => void} */
+  /**
+   * Returns a promise if the request must wait for the rule `load`.
+   * @type {(request: import('node:http').IncomingMessage, response: import('node:http').ServerResponse)
+   *   => Promise<string> | false}
+   */
   #onRequest(request, response) {
     const { rules } = this;
     const keys = { make: this.#make, noteRefusal: (/** @type {Refusal} */ refusal) => refusal };
     if (rules.response) watchResponse(/** @type {any} */ ({ rules, keys }), urlOf(request), response);
     const closed = new Promise((resolve) => response.once('close', resolve));
-    withKey(keyOf(rules.request, [urlOf(request), request]), async (key) => {
+    const result = this.loaded(keyOf(rules, 'request', [urlOf(request), request]));
+    withKey(result, async (key) => {
       const entry = key && this.#take(key);
       if (!entry) return;
       const member = { close() {}, isPending: () => !response.headersSent };
@@ -165,6 +188,7 @@ class LocalKeys {
       if (response.headersSent) this.#keys.noteAnswer(entry, request.method, response.statusCode);
       this.#keys.leave(entry, member);
     });
+    return rules.load !== undefined && typeof result !== 'string' && result;
   }
 }
 

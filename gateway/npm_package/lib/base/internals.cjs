@@ -38,6 +38,8 @@ const releases = new WeakMap();
 const patchedPrototypes = new WeakSet();
 const movedKey = Symbol('moved');
 let isInspecting = false;
+/** @type {Socket['conn'] | undefined} */
+let sessionOfHandler;
 
 /**
  * Replaces a method by one that can call the original.
@@ -230,7 +232,12 @@ function watchHandlers({ Socket, Namespace }, hooks) {
   base.emitUntyped = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
     const { conn } = this;
     if (name === 'error' || !isWatched(this, conn)) return emitUntyped.call(this, name, ...args);
-    return callListeners(this, conn, name, args);
+    sessionOfHandler = conn;
+    try {
+      return callListeners(this, conn, name, args);
+    } finally {
+      sessionOfHandler = undefined;
+    }
   };
   Socket.emitReserved = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
     const { conn } = this;
@@ -388,6 +395,8 @@ function decodePacket(io, frames) {
   return packet;
 }
 
+/** The session for whose event a handler is running, until that returns or awaits. */
+const runningSession = () => sessionOfHandler;
 /** @type {(engine: Engine) => boolean} false for the engine of uWebSockets.js */
 const canPatch = (engine) => typeof engine.handleUpgrade === 'function' && engine.constructor.name !== 'uServer';
 /** @type {(engine: Engine) => Function | undefined} the class of the package ws, unless the application has chosen another */
@@ -435,5 +444,5 @@ module.exports = {
   awaitedAckIdsOf, canPatch, closeMovedSocket, closeSocket, decodePacket, decoderOf, deliverAck, deliverPacket, emitServerEvent,
   hasDynamicNamespaces, httpServerOf, inspect, isDynamic, namespacesOf, nextAckIdOf, notifyOutgoing, onConstruction, patchClasses,
   patchEngine, patchForAffinity, reportError, sendPacket, sessionOf, sessionPrototypeOf, setAdapterClass, skipAckIds,
-  stopConnectTimeout, transportPrototypeOf, webSocketClassOf, wrap, writeFrames,
+  runningSession, stopConnectTimeout, transportPrototypeOf, webSocketClassOf, wrap, writeFrames,
 };

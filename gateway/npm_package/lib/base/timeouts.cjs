@@ -59,6 +59,8 @@ const timeouts = Object.freeze({
 
   /** Keeps a rule that hangs from holding a client's packets for ever. */
   ruleMs: 5000,
+  /** The same for the rule `load`, which may read a large document. */
+  loadMs: 10_000,
   /** A closed server frees its keys after this time, although its process has not exited. */
   closedKeysMs: 15_000,
   /** Keeps a client from waiting for ever for a holder that declines it. */
@@ -71,6 +73,10 @@ const timeouts = Object.freeze({
   moveContextMs: 60_000,
   /** Keeps a request or middleware that never answers from delaying `save`. */
   pendingWorkMs: 2000,
+  /** After a signal, a key's handover waits this long for the work that its clients have begun, before it pauses the key. */
+  stopWorkMs: 3000,
+  /** In a reload, a paused key waits this long for its last handlers. */
+  pausedWorkMs: 10_000,
   /** Keeps one silent worker from using up the time of all keys of a handover. */
   takerAnswerMs: 5000,
   /** Keeps a `save` or `restore` that hangs from blocking the stop. */
@@ -94,10 +100,13 @@ assertOrder('the last busy client finishes its work within a drain',
 assertOrder('a stop leaves time for the last polls, and for the exit before Docker kills the container',
   timeouts.firstRequestMs, timeouts.keepAliveMs, timeouts.stopMs / 2, timeouts.stopMs, dockerKillMs);
 assertOrder('a search outlasts a closed server that keeps the key', timeouts.closedKeysMs, timeouts.keySearchMs);
+assertOrder('a search outlasts the loading of its key', timeouts.loadMs, timeouts.keySearchMs);
+assertOrder('a handover after a signal begins before Docker kills the container',
+  timeouts.stopWorkMs + timeouts.pendingWorkMs, dockerKillMs);
 assertOrder('a front outlasts the rule and the search of another worker',
   timeouts.ruleMs + timeouts.keySearchMs, timeouts.workerAnswerMs);
 assertOrder("the front closes a client before its move's context ends", timeouts.admissionMs, timeouts.moveContextMs);
 assertOrder('a search outlasts the pause of a key whose first taker is silent',
-  timeouts.pendingWorkMs + timeouts.takerAnswerMs, timeouts.keySearchMs, timeouts.handoverMs);
+  timeouts.pendingWorkMs, timeouts.pausedWorkMs + timeouts.takerAnswerMs, timeouts.keySearchMs, timeouts.handoverMs);
 
 module.exports = timeouts;

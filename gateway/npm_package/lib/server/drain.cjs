@@ -76,10 +76,9 @@ class Drain {
     if (spreadMs === 0) state.limit(performance.now() + drainMs);
     if (affinity?.rules.save) {
       await delay(stepMs); // A worker that retires together with this one must not get its keys.
-      await affinity.handover.run(spreadMs);
+      await affinity.handover.run(spreadMs, workDeadline);
     }
-    // After a handover, only the clients of the other old workers' keys are left, whose handovers take about as long.
-    state.limitWaits(performance.now() + (affinity?.rules.save ? spreadMs : drainMs), workDeadline);
+    state.limitWaits(performance.now() + drainMs, workDeadline);
     await end;
   }
 

@@ -7,7 +7,8 @@ const { keyEvents, lookupModes, lookupResults } = require('../../child/messages.
 const { mirrorOf } = require('../../adapter/mirror.cjs');
 const { KeyLife } = require('./key_life.cjs');
 const { KeySearch } = require('./key_search.cjs');
-const { Refusal } = require('./rules.cjs');
+const { Loader, warnOfStaleLoad } = require('./loader.cjs');
+const { Refusal, applicationKey } = require('./rules.cjs');
 const { TimerWheel } = require('./timer_wheel.cjs');
 const { Condition } = require('./waits.cjs');
 const { limitWarnings, warnOnce } = require('../../base/warnings.cjs');
@@ -23,6 +24,7 @@ const { limitWarnings, warnOnce } = require('../../base/warnings.cjs');
  * @property {(entry: HeldKey) => void} [onKeyEnd]
  * @property {boolean} [isRequest]
  * @property {Socket} [socket]
+ * @property {import('../../process/work.cjs').Work | null} [clientWork] is what a socket's client has begun
  * @property {object} [router] is the same for the sockets of one connection
  * @property {HeldKey} [lastEntry] is the key that a socket has used last
  */
@@ -56,6 +58,12 @@ class HeldKey {
   /** @type {Condition | undefined} */
   changes;
   dueAt = Infinity;
+  /** False while the rule `load` has to run before the key's traffic. */
+  isLoaded = false;
+  /** @type {Promise<void> | undefined} */
+  loading;
+  /** @type {import('../../process/work.cjs').Work[] | undefined} what former members have begun, and may not have finished */
+  formerWork;
 
   /**
    * @param {string} key
@@ -104,12 +112,14 @@ class Keys {
   #affinity;
   #workers;
   #search;
+  #loader;
 
   /** @param {import('../affinity.cjs').Affinity} affinity */
   constructor(affinity) {
     this.#affinity = affinity;
     this.#workers = affinity.workers;
     this.#search = new KeySearch(this, affinity.workers);
+    this.#loader = new Loader(affinity.rules, (key) => this.#onStaleLoad(key));
   }
 
   // -- the child --
@@ -227,7 +237,9 @@ class Keys {
 
   /** @type {(entry: HeldKey, claimant: Claimant) => Promise<Refusal | undefined>} */
   async #vote(entry, claimant) {
-    const location = await this.#search.askChild(entry.key, claimant, lookupModes.make);
+    const [verdict, confirmation] = await Promise.all([lookupModes.make, lookupModes.confirm]
+      .map((mode) => this.#search.askChild(entry.key, claimant, mode)));
+    const location = verdict?.result === lookupResults.held ? confirmation : verdict;
     const hasHolder = location?.result === lookupResults.held;
     entry.vote = undefined;
     if (!location || (hasHolder && location.worker === this.#workers.ownId)) return void this.#step(entry, { kind: 'win' });
@@ -250,13 +262,19 @@ class Keys {
     const { question } = entry.life;
     let hasState;
     try {
-      const result = await this.#affinity.rules.has?.(entry.key);
+      const result = await this.hasState(entry.key);
       if (typeof result === 'boolean') hasState = result;
       else warnOfRule(`a rule of affinity has failed: has must return true or false, but its result is ${typeof result}`);
     } catch (failure) {
       warnOfRule(`a rule of affinity has failed: has(${JSON.stringify(entry.key)}) throws ${textOf(failure)}`, 'has');
     }
     this.#step(entry, { kind: 'answer', question, hasState });
+  }
+
+  /** @param {string} key */
+  hasState(key) {
+    const { rules } = this.#affinity;
+    return rules.has?.(applicationKey(rules, key));
   }
 
   onSecond() {
@@ -297,30 +315,54 @@ class Keys {
    * @type {(key: string, tenure: Tenure) => void}
    */
   adopt(key, tenure) {
-    this.#announce(this.onTaken(key, { ...tenure, generation: tenure.generation + 1, isUsed: true }));
+    const entry = this.onTaken(key, { ...tenure, generation: tenure.generation + 1, isUsed: true });
+    entry.isLoaded = true;
+    this.#announce(entry);
     this.report('restored', key);
   }
 
   /**
    * Holds a key that the application has just made, before any client can know it. If the child refuses the key, it is lost.
    * A stopping worker hands the key over before it resolves.
-   * @type {(key: string, claimant: Claimant) => Promise<Refusal | undefined>}
+   * @type {(key: string, claimant: Claimant, hasState?: boolean) => Promise<Refusal | undefined>}
    */
-  async make(key, claimant) {
+  async make(key, claimant, hasState = true) {
     if (this.#givenKeys.has(key)) return undefined;
     const isNew = !this.held.has(key);
     const entry = this.held.get(key)
       ?? this.onTaken(key, { sinceUs: 1000 * Date.now(), generation: 0, account: 0, isUsed: false });
+    entry.isLoaded ||= hasState && !entry.loading;
     this.#step(entry, { kind: 'make' }, claimant);
     const refusal = entry.vote && await entry.vote;
-    if (isNew && !refusal && this.isStopping && this.#affinity.rules.save) await this.#affinity.handover.run();
+    if (isNew && !refusal && this.isStopping && this.#affinity.rules.save) await this.#affinity.handover.addKey();
     return refusal;
   }
 
   /** @param {string} key has no state any more, as the application says */
   release(key) {
     const entry = this.held.get(key);
-    if (entry) this.#step(entry, { kind: 'release', isNeeded: entry.isNeeded });
+    if (!entry) return;
+    entry.isLoaded = false; // The key may stay for its members, and the next traffic that names it needs the state.
+    this.#step(entry, { kind: 'release', isNeeded: entry.isNeeded });
+  }
+
+  /** @param {string} key */
+  #onStaleLoad(key) {
+    const entry = this.held.get(key);
+    if (!entry?.isLoaded) return;
+    entry.isLoaded = false;
+    warnOfStaleLoad();
+    closeMembers(entry);
+  }
+
+  /** @type {(key: string) => Promise<boolean>} resolves when all workers know that this one uses the key, or another has it */
+  async confirm(key) {
+    const location = await this.#search.askChild(key, claimantOf(), lookupModes.confirm);
+    const isUnavailable = location?.result === lookupResults.unavailable && this.held.has(key);
+    if (isUnavailable) throw this.noteRefusal(new Refusal('unavailable'), key);
+    const isLost = location !== undefined && location.worker !== this.#workers.ownId;
+    if (isLost) this.onLost(key);
+    return !isLost;
   }
 
   /** @param {string} key */
@@ -347,18 +389,29 @@ class Keys {
   /** @type {(key: string) => HeldKey | undefined} nothing unless this worker can serve the key at once */
   active(key) {
     const entry = this.held.get(key);
-    if (entry?.life.phase !== 'serving' || this.isSuspended) return undefined;
+    if (entry?.life.phase !== 'serving' || this.isSuspended || this.#loader.isDue(entry)) return undefined;
     this.touch(entry);
     return entry;
   }
 
   /**
-   * Like `active`, for traffic from another worker. It waits for the end of a vote or a handover.
+   * Like `active`, but it waits for the end of a vote or a handover, and for the rule `load`. Throws a `Refusal` if that fails.
    * @type {(key: string) => Promise<HeldKey | undefined>}
    */
   async own(key) {
-    for (let entry; (entry = this.held.get(key)) && entry.life.phase !== 'serving';) await (entry.vote ?? entry.pause);
+    for (let entry; (entry = this.held.get(key));) {
+      if (entry.life.phase !== 'serving') await (entry.vote ?? entry.pause);
+      else if (this.#loader.isDue(entry)) await this.#load(entry);
+      else break;
+    }
     return this.isClosed ? undefined : this.active(key);
+  }
+
+  /** @param {HeldKey} entry has a member meanwhile, so that it stays here */
+  async #load(entry) {
+    const member = { close() {}, isPending: () => true };
+    this.join(entry, member);
+    await this.#loader.load(entry).finally(() => this.leave(entry, member));
   }
 
   /** @type {(entry: HeldKey, member: Member) => void} */
@@ -371,7 +424,10 @@ class Keys {
 
   /** @type {(entry: HeldKey, member: Member) => void} */
   leave(entry, member) {
-    if (entry.members.delete(member)) this.#step(entry, { kind: 'leave' });
+    if (!entry.members.delete(member)) return;
+    const { clientWork: work } = member;
+    if (work?.tasks.size) entry.formerWork = [...entry.formerWork?.filter(({ tasks }) => tasks.size > 0) ?? [], work];
+    this.#step(entry, { kind: 'leave' });
   }
 
   /** @param {HeldKey} entry may have state from now on */

@@ -6,7 +6,7 @@ const { within } = require('./waits.cjs');
 const { warnOnce, withCode } = require('../../base/warnings.cjs');
 const { ruleMs } = require('../../base/timeouts.cjs');
 
-/** @typedef {import('../../../index.d.cts').AffinityRules} Rules */
+/** @typedef {import('../../../index.d.cts').AffinityRules<any>} Rules */
 
 const keyLengthMax = 256;
 const repeatsMax = 8;
@@ -15,6 +15,8 @@ const repeatsMax = 8;
 const isIntegerFrom = (min) => (value) => Number.isInteger(value) && value >= min && value < 2 ** 31;
 /** @type {[(value: any) => boolean, string]} */
 const functionCheck = [(value) => typeof value === 'function', 'a function'];
+/** @type {[(value: any) => boolean, string]} */
+const booleanCheck = [(value) => typeof value === 'boolean', 'true or false'];
 /** @type {Record<string, [(value: any) => boolean, string]>} */
 const memberChecks = {
   request: functionCheck,
@@ -23,11 +25,13 @@ const memberChecks = {
   sent: functionCheck,
   response: functionCheck,
   has: functionCheck,
+  load: functionCheck,
   save: functionCheck,
   restore: functionCheck,
   repeat: [(names) => Array.isArray(names) && names.length <= repeatsMax && names.every((name) => typeof name === 'string'),
     `a list of up to ${repeatsMax} event names`],
-  keepData: [(value) => typeof value === 'boolean', 'true or false'],
+  keepData: booleanCheck,
+  numberKeys: booleanCheck,
   drainMs: [isIntegerFrom(0), 'a whole number of milliseconds'],
   keysMax: [isIntegerFrom(1), 'a positive whole number'],
 };
@@ -111,8 +115,16 @@ function asKey(value) {
   return typeof value === 'string' && value.length <= keyLengthMax && !/\p{Surrogate}/u.test(value) ? value : '';
 }
 
-/** @param {unknown} result of a rule */
-function keyOfResult(result) {
+/** @type {(rules: Rules, key: unknown) => void} The string of a number would not be found in the application's own `Map`. */
+function warnOfNumber({ numberKeys, has, load, save }, key) {
+  if (typeof key !== 'number' || numberKeys !== undefined || !(has || load || save)) return;
+  warnOnce('number_keys', 'a key of affinity is a number, but has, load, save and restore get it as a string. '
+    + 'If you keep your state by number, set numberKeys to true, and otherwise to false');
+}
+
+/** @type {(rules: Rules, result: unknown) => string} */
+function keyOfResult(rules, result) {
+  warnOfNumber(rules, result);
   if (Array.isArray(result)) {
     warnOnce('rule_failed', 'a rule of affinity has returned an array, which is no key. If a game has two names, '
       + 'map both to one key; see "Two names for one key" in the guide to affinity');
@@ -120,9 +132,9 @@ function keyOfResult(result) {
   return asKey(result);
 }
 
-/** @param {PromiseLike<unknown>} result */
-async function awaitKey(result) {
-  const key = await within(Promise.resolve(result).then(keyOfResult), ruleMs).catch((cause) => {
+/** @type {(rules: Rules, result: PromiseLike<unknown>) => Promise<string>} */
+async function awaitKey(rules, result) {
+  const key = await within(Promise.resolve(result).then((value) => keyOfResult(rules, value)), ruleMs).catch((cause) => {
     throw new Refusal('rule', cause);
   });
   if (key === undefined) throw new Refusal('rule', new Error(`it has given no result within ${ruleMs} ms`));
@@ -131,22 +143,28 @@ async function awaitKey(result) {
 
 /**
  * Runs a rule. Clients choose its input, so an exception only means that there is no key.
- * @param {Function | undefined} rule
+ * @param {Rules} rules
+ * @param {'request' | 'connect' | 'event' | 'sent' | 'response'} name
  * @param {unknown[]} args
  * @param {unknown} [socket]
  * @returns {string | Promise<string>} a key or an empty string. The promise rejects with a `Refusal`.
  */
-function keyOf(rule, args, socket) {
+function keyOf(rules, name, args, socket) {
   try {
-    const result = rule?.apply(socket, args);
-    return typeof result?.then === 'function' ? awaitKey(result) : keyOfResult(result);
+    /** @type {any} */
+    const result = /** @type {Function | undefined} */ (rules[name])?.apply(socket, args);
+    return typeof result?.then === 'function' ? awaitKey(rules, result) : keyOfResult(rules, result);
   } catch (failure) {
     if (failure instanceof ReferenceError) warnOnce('rule_failed', `a rule of affinity finds no key, because ${failure.message}`);
     return '';
   }
 }
 
+/** @type {(rules: Rules, key: string) => string | number} the form in which the application gets a key */
+const applicationKey = ({ numberKeys }, key) => (numberKeys && String(Number(key)) === key && Number.isFinite(Number(key))
+  ? Number(key) : key);
+
 /** @type {(rule: Function | undefined) => boolean} true if the rule may use `this`, which is the socket */
 const readsSocket = (rule) => /\bthis\b/.test(String(rule));
 
-module.exports = { Refusal, asKey, keyOf, readRules, readsSocket };
+module.exports = { Refusal, applicationKey, asKey, keyOf, readRules, readsSocket, warnOfNumber };

@@ -14,7 +14,7 @@ const { openGuest, tieToRequest } = require('../sockets/guests.cjs');
 const { callApplication, claimantOf } = require('../keys/keys.cjs');
 const { RemoteSocket, copyRequest, requestWithoutBody, urlOf } = require('./request_copy.cjs');
 const { delayInputEnd, onRequestOver } = require('./request_ends.cjs');
-const { refuseRequest, statusOf, watchResponse } = require('./responses.cjs');
+const { refuseConnection, refuseRequest, watchResponse } = require('./responses.cjs');
 const { Refusal, keyOf } = require('../keys/rules.cjs');
 const { TunnelReader } = require('./tunnel_reader.cjs');
 const { Tunnel } = require('./tunnels.cjs');
@@ -99,7 +99,7 @@ class Entrance {
 
   /** @type {(request: any) => string | Promise<string>} A framework may have given the engine a handshake by another way. */
   keyOfHandshake(request) {
-    return request[copyKey]?.key ?? keyOf(this.#affinity.rules.request, [urlOf(request), request]);
+    return request[copyKey]?.key ?? keyOf(this.#affinity.rules, 'request', [urlOf(request), request]);
   }
 
   // -- at the front --
@@ -157,7 +157,7 @@ class Entrance {
     }
     if (isForEngine) request[copyKey] = copyRequest(request, event, this.#index);
     else if (event !== 'upgrade' && this.#server) this.#track(request, args[1]);
-    const key = rules.request ? keyOf(rules.request, [urlOf(request), request]) : '';
+    const key = rules.request ? keyOf(rules, 'request', [urlOf(request), request]) : '';
     const entry = typeof key === 'string' ? keys.active(key) : undefined;
     if (entry || (!key && this.#substitutesFor(request).length === 0)) {
       this.#prepare(event, args, entry);
@@ -216,9 +216,8 @@ class Entrance {
       }
     } catch (failure) {
       const refusal = keys.noteRefusal(failure, copy.key);
-      if (event !== 'upgrade') return refuseRequest(output, refusal);
-      const status = statusOf(refusal);
-      output.end(`HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`, () => output.destroy());
+      if (event === 'upgrade') refuseConnection(output, refusal);
+      else refuseRequest(output, refusal);
     } finally {
       endDelay?.();
     }
@@ -306,9 +305,10 @@ class Entrance {
   /** @type {(tunnel: Tunnel, copy: RequestCopy, front: string) => Promise<void>} */
   async serveTunnel(tunnel, copy, front) {
     const { keys } = this.#affinity;
-    const entry = await keys.own(copy.key);
+    const entry = await keys.own(copy.key).catch((failure) => keys.noteRefusal(failure, copy.key));
     if (tunnel.isDetached || (copy.key ? !entry : keys.isStopping)) return tunnel.signal('declined');
     tunnel.signal('accepted', true);
+    if (entry instanceof Refusal) return refuseConnection(tunnel.resume(), entry);
     // If the handler crashes this worker, the front must not take the request to the next worker.
     if (!this.#isForEngine(copy)) this.#affinity.workers.child?.link.flushNow();
     if (typeof this.#server?._connections === 'number') {

@@ -28,8 +28,8 @@ function watchOtherPorts(reference, hasRules) {
     if (!rules) return process.nextTick(unsubscribe, channel, onRequest);
     if (socket instanceof RemoteSocket || hasRules(server, request) || !(rules.request || rules.response)) return;
     const [url, port] = [urlOf(request), socket.localPort];
-    warnOfKey(keyOf(rules.request, [url, request]), port);
-    if (rules.response) watchJson(response, (json) => warnOfKey(keyOf(rules.response, [url, json]), port));
+    warnOfKey(keyOf(rules, 'request', [url, request]), port);
+    if (rules.response) watchJson(response, (json) => warnOfKey(keyOf(rules, 'response', [url, json]), port));
   }
   subscribe(channel, onRequest);
 }

@@ -3,6 +3,7 @@
 //
 // Limits: the rule sees only bodies of up to `bodyBytesMax`, before and after decompression.
 'use strict';
+const { STATUS_CODES } = require('node:http');
 const zlib = require('node:zlib');
 const { onFault } = require('../../base/faults.cjs');
 const { wrap } = require('../../base/internals.cjs');
@@ -23,6 +24,13 @@ function refuseRequest(response, refusal) {
   if (response.headersSent) return void response.destroy();
   response.writeHead(statusOf(refusal), { 'Content-Type': 'text/plain', 'Content-Length': refusal.message.length });
   response.end(refusal.message);
+}
+
+/** @type {(connection: import('node:stream').Duplex, refusal: import('../keys/rules.cjs').Refusal) => void} */
+function refuseConnection(connection, refusal) {
+  const [status, { message }] = [statusOf(refusal), refusal];
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Type: text/plain\r\n`;
+  connection.end(`${head}Content-Length: ${message.length}\r\n\r\n${message}`, () => connection.destroy());
 }
 
 /** @param {Response} response Only JSON causes the warning, because large pages and files are usual, and have no key. */
@@ -84,7 +92,7 @@ function watchJson(response, listener, onOversize) {
 function watchResponse({ rules, keys }, url, response) {
   const { socket } = response.req;
   watchJson(response, (json) => {
-    const result = keyOf(rules.response, [url, json]);
+    const result = keyOf(rules, 'response', [url, json]);
     if (!result) return;
     const release = holdOutput(response);
     const make = (/** @type {string} */ key) => (key ? keys.make(key, claimantOf(response.req)) : undefined);
@@ -99,4 +107,4 @@ function watchResponse({ rules, keys }, url, response) {
   }, () => warnOfSize(response));
 }
 
-module.exports = { refuseRequest, statusOf, watchJson, watchResponse };
+module.exports = { refuseConnection, refuseRequest, watchJson, watchResponse };

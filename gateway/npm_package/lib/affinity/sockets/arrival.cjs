@@ -14,6 +14,7 @@ const { callApplication } = require('../keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
 const { inputOf, packetTypes } = require('./packets.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
+const { Refusal } = require('../keys/rules.cjs');
 const { within } = require('../keys/waits.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
 
@@ -187,7 +188,9 @@ function resumeRoute(route, { key, identity, packets }, endedAt, cause) {
 async function admitMove(affinity, move, cause) {
   const { front, namespace } = move;
   const endedAt = performance.now() - (move.ageMs ?? 0);
-  if (!await affinity.keys.own(move.key)) return 'declined';
+  const entry = await affinity.keys.own(move.key).catch((failure) => affinity.keys.noteRefusal(failure, move.key));
+  if (entry instanceof Refusal) return 'refused';
+  if (!entry) return 'declined';
   const entrance = affinity.entranceAt(move.handshake.entrance);
   return new Promise((resolve) => entrance.repeatHandshake(move.handshake, (handshake) => {
     const { child } = affinity.workers;

@@ -3,13 +3,17 @@
 //
 // The child knows of a loss first, and confines the broadcasts and commands until the key is released; see `names_lost_key` in
 // gateway/program/npm_child/app_affinity.hpp. It cannot read the messages between applications, so these wait here for the vote.
+// The packet that announces a key waits in the child, and is discarded if the vote is lost.
 'use strict';
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { namespacesOf } = require('../../base/internals.cjs');
+const { withholdActions } = require('../../child/messages.cjs');
 const { callApplication } = require('../keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
 const { within } = require('../keys/waits.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
+
+/** @typedef {import('../../engine/connection.cjs').Connection} Connection */
 
 /** Keeps a handler that hangs from cutting this worker off from the winner's room for ever. */
 const handlerWaitMs = 10_000;
@@ -19,6 +23,8 @@ class Collisions {
   #lossCounts = new Map();
   /** @type {Promise<boolean> | undefined} the result of `mayLeave` for the last message that waits */
   #lastVerdict;
+  /** @type {WeakMap<Connection, number>} the number of votes for which each client's packets wait */
+  #voteCounts = new WeakMap();
   #affinity;
 
   /** @param {import('../affinity.cjs').Affinity} affinity */
@@ -43,6 +49,28 @@ class Collisions {
     return (this.#lastVerdict = verdict);
   }
 
+  /** @type {(conns: Connection[], vote: Promise<unknown>) => Promise<void>} keeps the clients' further packets back until then */
+  async withhold(conns, vote) {
+    for (const conn of conns) this.#countVote(conn, 1);
+    const isLost = await vote;
+    for (const conn of conns) {
+      if (isLost) this.#discardWithheld(conn);
+      this.#countVote(conn, -1);
+      if (isLost) conn.router?.close();
+    }
+  }
+
+  /** @type {(conn: Connection, change: number) => void} */
+  #countVote(conn, change) {
+    this.#voteCounts.set(conn, (this.#voteCounts.get(conn) ?? 0) + change);
+    conn.child.link.toChild.withhold(conn.number, change > 0 ? withholdActions.begin : withholdActions.end);
+  }
+
+  /** @param {Connection} conn would otherwise get its packets when it is closed */
+  #discardWithheld(conn) {
+    if (this.#voteCounts.get(conn)) conn.child.link.toChild.withhold(conn.number, withholdActions.discard);
+  }
+
   /** @param {string} key */
   #routesInRoom(key) {
     const rooms = String(Number(key)) === key ? [key, Number(key)] : [key];
@@ -64,6 +92,7 @@ class Collisions {
     const handlers = clients.flatMap(({ socket }) =>
       (socket ? [whenHandled(socket, 'disconnecting'), whenHandled(socket, 'disconnect')] : []));
     this.#lossCounts.set(key, (this.#lossCounts.get(key) ?? 0) + 1);
+    for (const { socket } of clients) if (socket) this.#discardWithheld(socket.conn);
     for (const client of clients) callApplication(() => client.close());
     this.#affinity.emitLoss(key);
     if (!await within(Promise.all([...handlers, nextTurn()]), handlerWaitMs)) {

@@ -17,8 +17,9 @@ const { admissionMs } = require('../../base/timeouts.cjs');
  * @property {string} [key] is missing until the rule has given its result, and empty if there is no key
  * @property {string} [holder] another worker that holds the key
  * @property {boolean} [isRepeated] is true if the old socket has already had the packet
+ * @property {boolean} [isEarly] is true for a CONNECT that has come while the namespace had no socket
  * @typedef {'findKey' | 'findHolder' | 'deliver' | 'drop' | 'skip' | 'move' | 'arrive' | 'release' | 'close' | 'rest'
- *   | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents' | 'awaitListener'} Verb
+ *   | 'supersede' | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents' | 'awaitListener'} Verb
  */
 /**
  * @template {Item} Input
@@ -89,6 +90,7 @@ class RouteState {
   enqueue(input) {
     assert(this.phase !== 'left' && this.phase !== 'closed', 'a route that has ended keeps no packet');
     assert(!input.isRepeated || this.phase === 'arriving', 'only an arrival repeats packets');
+    if (input.kind === 'connect') input.isEarly = this.phase === 'here' && !this.hasSocket;
     this.queue.push(input);
   }
 
@@ -196,6 +198,8 @@ class RouteState {
     // Socket.IO would let an ack or a disconnect overtake the events of the same tick.
     if (this.#isDispatching && (!isEvent || !this.#wasLastEvent || facts.ruleReadsSocket)) return ['awaitDispatch'];
     if (input.kind === 'connect') {
+      // Socket.IO would have admitted it beside the earlier CONNECT, which the client has given up.
+      if (this.hasSocket && input.isEarly) return ['supersede'];
       // Socket.IO closes a client that connects where it has a socket, so such a CONNECT must not move that socket.
       if (this.hasSocket) input.key = '';
       return this.#checkKey(input, facts, now);

@@ -146,7 +146,7 @@ class SessionRouter {
     if (this.#owedAcks?.size && kindOf(packet) === 'ack') {
       const ack = `${packet.id} ${packet.nsp}`;
       const name = this.#owedAcks.get(ack);
-      if (this.#owedAcks.delete(ack)) this.affinity.onSent([name, ...packet.data], () => []);
+      if (this.#owedAcks.delete(ack)) this.affinity.onSent([name, ...packet.data], () => [], this.conn);
     }
     return this.routes.get(packet.nsp)?.allowsOutput(packet) ?? true;
   }

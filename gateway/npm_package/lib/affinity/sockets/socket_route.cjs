@@ -5,7 +5,7 @@ const { performance } = require('node:perf_hooks');
 const { setImmediate } = require('node:timers');
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { guard } = require('../../base/faults.cjs');
-const { deliverPacket, reportError, sendPacket } = require('../../base/internals.cjs');
+const { closeSocket, deliverPacket, reportError, sendPacket } = require('../../base/internals.cjs');
 const { routeActions } = require('../../child/messages.cjs');
 const { closeGuestLater } = require('./guests.cjs');
 const { callApplication, claimantOf } = require('../keys/keys.cjs');
@@ -89,6 +89,11 @@ class SocketRoute {
     return this.arrival?.identity;
   }
 
+  /** What the client has begun at this worker. */
+  get clientWork() {
+    return this.router.conn.work;
+  }
+
   // -- the facts that the state machine reads --
 
   /** The end of a running handover of one of the socket's keys. */
@@ -160,11 +165,11 @@ class SocketRoute {
   /** @type {(input: Input) => string | Promise<string>} */
   #keyOf({ kind, packet }) {
     const { socket, router: { affinity, conn, entrance } } = this;
-    if (socket) return affinity.rules.event && kind === 'event' ? keyOf(affinity.rules.event, packet.data, socket) : '';
+    if (socket) return affinity.rules.event && kind === 'event' ? keyOf(affinity.rules, 'event', packet.data, socket) : '';
     if (kind !== 'connect') return '';
     const auth = conn.protocol === 3 ? Object.fromEntries(new URLSearchParams(packet.nsp.split('?')[1])) : packet.data ?? {};
     const byHandshake = () => entrance.keyOfHandshake(this.router.request);
-    const byRules = () => orElse(keyOf(affinity.rules.connect, [this.namespace, auth]), byHandshake);
+    const byRules = () => orElse(keyOf(affinity.rules, 'connect', [this.namespace, auth]), byHandshake);
     // The key of an event may have replaced that of the handshake, so a returning client then follows its session.
     const bySession = () => affinity.keyOfSession(conn, this.namespace, auth);
     return affinity.rules.event ? orElse(bySession(), byRules) : orElse(byRules(), bySession);
@@ -204,6 +209,7 @@ class SocketRoute {
     const name = data[0];
     // An event without a rule, such as `rematch`, may create the state of a released key anew. So it delays the key's lapse.
     if (this.lastEntry) this.#keys.touch(this.lastEntry);
+    else this.router.affinity.strayBroadcasts.noteEvent(this, input.frames[0]);
     if (repeat?.includes(name)) this.#noteRepeat(input);
     if (id === undefined || (!sent && !keepData && !this.router.isGuest)) return;
     if (keepData) this.#state.beginStep('ack', id, now()); // A logout that is still running has yet to change the data.
@@ -261,6 +267,8 @@ class SocketRoute {
         warnOnce('repeat_skipped', 'an event of the rule repeat does not run after a move, because another worker holds its key');
         return this.#noteRepeat(input);
       case 'move': return this.#move(/** @type {Required<Input>} */ (input));
+      case 'supersede':
+        return this.sockets.forEach((socket) => callApplication(() => closeSocket(socket, 'client namespace disconnect')));
       case 'arrive': return this.arrival?.finish();
       case 'release': return this.#release();
       case 'close':

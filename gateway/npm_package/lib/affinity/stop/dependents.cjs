@@ -120,7 +120,7 @@ class Dependents {
     if (!rules.has) return;
     const statelessEntries = new WeakSet();
     await within(Promise.allSettled([...keys.held.values()].filter(({ isReleased }) => isReleased).map(async (entry) => {
-      if (await rules.has?.(entry.key) === false) statelessEntries.add(entry);
+      if (await keys.hasState(entry.key) === false) statelessEntries.add(entry);
     })), answerWaitMs);
     this.#statelessEntries = statelessEntries;
   }

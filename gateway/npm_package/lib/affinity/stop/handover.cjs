@@ -8,17 +8,20 @@
 //
 // A connection may use several keys, and its `disconnect` handlers may change them all. So all are saved before it closes.
 //
-// Limits: a value has at most `valueBytesMax`, and all keys together get `handoverMs`. A worker that does not answer for
-// `takerAnswerMs` is passed over only if there is another, because a key that is not handed over ends with this worker.
+// Limits: a value has at most `valueBytesMax`, and all keys together get `handoverMs`, in a reload after the wait for work.
+// A worker that does not answer for `takerAnswerMs` is passed over only if there is another, because a key that is not handed
+// over ends with this worker.
 'use strict';
 const { performance } = require('node:perf_hooks');
-const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
+const { setTimeout: delay } = require('node:timers/promises');
 const { unpack } = require('../../base/values.cjs');
+const { pauseAfterWork } = require('./key_work.cjs');
+const { applicationKey } = require('../keys/rules.cjs');
 const { packState } = require('../keys/saved_state.cjs');
 const { Condition, within } = require('../keys/waits.cjs');
 const { awaitsKeys } = require('../../process/stop_state.cjs');
-const { warn } = require('../../base/warnings.cjs');
-const { handoverMs, pendingWorkMs, takerAnswerMs } = require('../../base/timeouts.cjs');
+const { warn, warnOnce } = require('../../base/warnings.cjs');
+const { drainMs: usualDrainMs, handoverMs, stopWorkMs, takerAnswerMs } = require('../../base/timeouts.cjs');
 
 /**
  * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
@@ -31,8 +34,6 @@ const { handoverMs, pendingWorkMs, takerAnswerMs } = require('../../base/timeout
 const valueBytesMax = 32 << 20;
 const sendingBytesMax = 16 << 20;
 const concurrentKeysMax = 128;
-/** Keeps an endless response, such as an event stream, from delaying `save`. */
-const streamWaitMs = 500;
 /** Keeps a key whose commit is really lost from waiting for its new holder's announcement. */
 const announcementWaitMs = 1500;
 /** Keeps a slow worker from delaying the choice among those that have answered. */
@@ -70,6 +71,7 @@ class Handover {
   #progress = new Condition();
   #sendingBytes = 0;
   #deadline = 0;
+  #workLimits = { startedAt: 0, deadline: 0, awaitsStreams: false };
   /** The time by which each client of a key delays the next key. */
   #paceMs = 0;
   #nextKeyAt = 0;
@@ -107,11 +109,21 @@ class Handover {
 
   /** @returns {Promise<unknown> | undefined} like `run`, but nothing if there is nothing to wait for */
   beforeStop() {
-    if (this.isAwaited) return this.run().then(() => this.warnOfEndingKeys());
+    if (this.isAwaited) return this.run().then(() => this.#drainKept()).then(() => this.warnOfEndingKeys());
     if (!this.#workers.child?.hasCluster) return undefined;
     this.#keys.setStopping(true);
     this.warnOfEndingKeys();
     return undefined;
+  }
+
+  /** True if the last handover has left keys here. They drain, as they would without `save`. */
+  get hasFailed() {
+    return this.#reportedProblems.size > 0;
+  }
+
+  #drainKept() {
+    const { drain, rules } = this.#affinity;
+    return this.hasFailed && rules.drainMs && !drain.isOver ? this.#drain() : undefined;
   }
 
   /** A stop passes here several times, so a key causes only one warning. A failed handover has its own. */
@@ -128,8 +140,10 @@ class Handover {
   /**
    * Takes no more keys, and gives up the present ones as the rules say. It never rejects.
    * @param {number} [spreadMs] the time over which `save` lets the clients go
+   * @param {number} [workDeadline] is that of a reload. A later call can only shorten the wait for work.
    */
-  run(spreadMs = 0) {
+  run(spreadMs = 0, workDeadline = undefined) {
+    this.#limitWork(workDeadline);
     const memberCount = [...this.#keys.held.values()].reduce((sum, { members }) => sum + members.size, 1);
     this.#paceMs = Math.min(paceMsMax, Math.min(spreadMs, handoverMs / 2) / memberCount);
     this.#keys.setStopping(true);
@@ -138,6 +152,19 @@ class Handover {
       this.#affinity.closing.check();
       return { handedOver, kept: this.#keys.held.size };
     }));
+  }
+
+  /** @param {number} [reloadDeadline] */
+  #limitWork(reloadDeadline) {
+    const now = performance.now();
+    const deadline = reloadDeadline === undefined ? now + stopWorkMs : Math.min(reloadDeadline, now + usualDrainMs);
+    if (this.running) this.#workLimits.deadline = Math.min(this.#workLimits.deadline, deadline);
+    else this.#workLimits = { startedAt: now, deadline, awaitsStreams: reloadDeadline !== undefined };
+  }
+
+  /** Hands over a key that a stopping worker has just made. A handover that is running takes it along. */
+  async addKey() {
+    await (this.running ?? this.run());
   }
 
   // -- at the old holder --
@@ -172,7 +199,7 @@ class Handover {
   }
 
   async #handOverAll() {
-    this.#deadline = performance.now() + handoverMs;
+    this.#deadline = Math.max(performance.now(), this.#workLimits.awaitsStreams ? this.#workLimits.deadline : 0) + handoverMs;
     /** @type {Map<HeldKey, string>} */
     const problems = new Map();
     const triedEntries = new Set();
@@ -215,7 +242,8 @@ class Handover {
     this.#reportedProblems = problems;
     if (!entry) return;
     warn('handover_failed',
-      `${problems.size} of this worker's keys are not handed over, such as ${JSON.stringify(entry.key)}: ${problem}`);
+      `${problems.size} of this worker's keys are not handed over, such as ${JSON.stringify(entry.key)}: ${problem}`
+      + (this.#affinity.drain.isRetiring ? '. They drain in this worker' : ''));
   }
 
   get #remainingMs() {
@@ -302,12 +330,7 @@ class Handover {
     const keys = this.#keys;
     if (this.#remainingMs === 0) throw new Error(overdueText);
     if (!await this.#awaitTakers()) throw new Error('no other worker takes keys');
-    if (entry.vote) await entry.vote;
-    keys.pause(entry);
-    await nextTurn();
-    await Promise.all([keys.until([entry], () => !entry.hasMember(({ isRequest }) => isRequest), streamWaitMs),
-      keys.until([entry], () => !entry.hasMember((member) => member.isPending()), pendingWorkMs)]);
-    await nextTurn(); // Socket.IO calls a handler some ticks after its middleware.
+    await pauseAfterWork(keys, entry, this.#workLimits);
     if (!keys.isHeld(entry)) return {};
     const value = await this.#save(entry);
     return { value, worker: value && await this.#sendValue(entry, value) };
@@ -336,13 +359,18 @@ class Handover {
   async #save(entry) {
     const { rules } = this.#affinity;
     try {
-      const mayHaveState = entry.tenure.isUsed || entry.members.size > 0 || rules.has;
-      const saving = Promise.all([mayHaveState ? rules.save?.(entry.key) : undefined]);
+      const isUnread = rules.load && !entry.isLoaded && !entry.tenure.isUsed; // The application may have a stale copy.
+      const mayHaveState = !isUnread && (entry.tenure.isUsed || entry.members.size > 0 || rules.has);
+      const hasClients = !entry.isReleased && entry.hasMember(({ socket }) => socket);
+      const saving = Promise.all([mayHaveState ? rules.save?.(applicationKey(rules, entry.key)) : undefined]);
       this.#keys.noteSave(entry);
       // A later answer would confirm a change that the saved value may lack.
       for (const member of entry.members) if (member.isRequest && member.isPending()) member.close();
       const result = await within(saving, this.#remainingMs);
       if (!result) throw new Error(overdueText);
+      if (result[0] === undefined && hasClients) {
+        warnOnce('save_empty', 'save has returned nothing for a key that has clients, so any state of that key ends');
+      }
       return result[0] === undefined ? undefined : packState(result[0], valueBytesMax);
     } catch (cause) {
       throw new Error(`save has failed: ${textOf(cause)}`, { cause });
@@ -396,7 +424,8 @@ class Handover {
     if (earlierAbort) await earlierAbort;
     if (!this.#takesKeys) return false;
     if (this.#incoming.has(key) || this.#keys.held.has(key)) return 'the other worker already has this key';
-    const restored = new Promise((resolve) => resolve(this.#affinity.rules.restore?.(key, unpack(value))))
+    const { rules } = this.#affinity;
+    const restored = new Promise((resolve) => resolve(rules.restore?.(applicationKey(rules, key), unpack(value))))
       .then(() => '', (failure) => `restore has failed: ${textOf(failure)}`);
     this.#incoming.set(key, { sender, restored });
     return restored;

@@ -1,0 +1,60 @@
+// Lets a key's handover wait for the work that its clients have begun, so that `save` has each change that they see confirmed.
+//
+// The work that is under way finishes while the key still serves, so a slow handler delays no other event. The key is then
+// paused, and the work that has begun meanwhile finishes.
+'use strict';
+const { performance } = require('node:perf_hooks');
+const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
+const { pausedWorkMs, pendingWorkMs } = require('../../base/timeouts.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
+
+/** @import { HeldKey, Keys } from '../keys/keys.cjs' */
+
+/** Keeps an endless response, such as an event stream, from delaying `save` once its key is paused. */
+const streamWaitMs = 500;
+const checkMs = 10;
+
+/**
+ * An ack that comes after `save` does not reach its client, so one without a promise is awaited only briefly.
+ * @type {(entry: HeldKey, from: number, to: number) => boolean} true while a task that has begun within these times is awaited
+ */
+function hasWork({ members, formerWork = [] }, from, to) {
+  const now = performance.now();
+  return [...[...members].flatMap(({ clientWork }) => clientWork ?? []), ...formerWork].some((work) => {
+    if (work.tasks.size > 0) work.sweep();
+    return [...work.tasks]
+      .some(({ since, isPromise }) => since >= from && since <= to && (isPromise || now < since + pendingWorkMs));
+  });
+}
+
+/** @param {() => boolean} isBusy */
+async function waitWhile(isBusy) {
+  while (isBusy()) await delay(checkMs);
+}
+
+/**
+ * @param {Keys} keys
+ * @param {HeldKey} entry
+ * @param {{ startedAt: number, deadline: number, awaitsStreams: boolean }} limits Those of the whole handover. Work from before
+ *   its start has had its time at the deadline, and so delays no further key.
+ */
+async function pauseAfterWork(keys, entry, limits) {
+  const isHeldBefore = (/** @type {number} */ time) => keys.isHeld(entry) && performance.now() < time;
+  const turnAt = performance.now();
+  const requests = [...entry.members].filter(({ isRequest }) => isRequest);
+  const hasRequests = () => requests.some((member) => entry.members.has(member) && (limits.awaitsStreams || member.isPending()));
+  await waitWhile(() => isHeldBefore(limits.deadline) && (hasRequests() || hasWork(entry, -Infinity, turnAt)));
+  while (entry.vote) await entry.vote;
+  keys.pause(entry);
+  await nextTurn();
+  const pausedAt = performance.now();
+  const pauseEnd = pausedAt + Math.max(pendingWorkMs, Math.min(pausedWorkMs, limits.deadline - pausedAt));
+  await Promise.all([keys.until([entry], () => !entry.hasMember(({ isRequest }) => isRequest), streamWaitMs),
+    keys.until([entry], () => !entry.hasMember((member) => member.isPending()), pauseEnd - pausedAt)]);
+  await nextTurn(); // Socket.IO calls a handler some ticks after its middleware.
+  await waitWhile(() => isHeldBefore(pauseEnd) && hasWork(entry, limits.startedAt, Infinity));
+  if (!keys.isHeld(entry) || !hasWork(entry, -Infinity, Infinity)) return;
+  warnOnce('work_cut', 'this worker saves a key although handlers of its clients still run, so their later changes are lost');
+}
+
+module.exports = { pauseAfterWork };
