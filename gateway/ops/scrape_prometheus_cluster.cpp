@@ -104,10 +104,10 @@ void collect_links(scrape& output, const cluster_view& view) {
                  "Bytes of those writes, without TLS and framing.", number(view.links.sent_bytes));
   output.counter("gossamer_cluster_join_waits_total",
                  "Joins that have waited for the confirmations of other nodes.",
-                 number(view.join_wait_count));
+                 number(view.joins.count));
   output.counter("gossamer_cluster_join_wait_seconds_total",
                  "The time for which those joins have waited.",
-                 std::chrono::duration<double>(view.join_wait_time).count());
+                 std::chrono::duration<double>(view.joins.time).count());
   auto& failures = output.counter("gossamer_link_handshake_failures_total",
                                   "Connections that became no link, by reason.");
   // Failures without a label count as `system`. The log has their many reasons.

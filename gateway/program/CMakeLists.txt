@@ -24,6 +24,7 @@ add_library(gossamer_config STATIC
   supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
   supervisor/program_check.cpp supervisor/screen.cpp supervisor/supervisor.cpp
   cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)
+set_target_properties(gossamer_config PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_link_libraries(gossamer_config PUBLIC gossamer_backend gossamer_store
   PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 tomlplusplus::tomlplusplus)
 

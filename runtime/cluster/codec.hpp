@@ -27,10 +27,14 @@ namespace gossamer::cluster {
 /// The versions that this build can use. Between two nodes it uses the newest that both know.
 inline constexpr std::uint8_t version_min = 1;
 inline constexpr std::uint8_t version_max = 7;
+/// From this version on a broadcast names the socket that has emitted it.
+inline constexpr std::uint8_t version_emitting_socket = 2;
 /// From this version on a sender resumes after a broken connection, and links use TLS.
 inline constexpr std::uint8_t version_resuming = 3;
 /// From this version on a node lists its services, and answers requests for barriers.
 inline constexpr std::uint8_t version_services = 4;
+/// From this version on a count of sockets can confirm earlier commands.
+inline constexpr std::uint8_t version_confirming = 5;
 /// From this version on a node holds messages for members that are down, and lists its members.
 inline constexpr std::uint8_t version_holding = 6;
 /// From this version on a link may be idle, and a node chooses by cost whether it filters by rooms.

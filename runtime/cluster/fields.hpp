@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/cluster/bounds.hpp"
+#include "runtime/cluster/codec.hpp"
 #include "runtime/cluster/message.hpp"
 #include "runtime/cluster/span_archive.hpp"
 
@@ -54,14 +55,14 @@ void serialize(Archive& io, event_image& body) {
 template <class Archive>
 void serialize(Archive& io, broadcast& body) {
   io(body.image, body.to);
-  if (io.since(2)) io(name_field(body.from));
-  if (io.since(6)) io(body.serial);
+  if (io.since(version_emitting_socket)) io(name_field(body.from));
+  if (io.since(version_holding)) io(body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, broadcast_ack& body) {
   io(body.request, timeout_field{body.timeout}, body.image, body.to);
-  if (io.since(2)) io(name_field(body.from));
+  if (io.since(version_emitting_socket)) io(name_field(body.from));
 }
 
 template <class Archive>
@@ -82,31 +83,31 @@ void serialize(Archive& io, ack_left& body) {
 template <class Archive>
 void serialize(Archive& io, sockets_join& body) {
   io(name_field(body.nsp), body.receivers, rooms_field(body.rooms));
-  if (io.since(6)) io(time_field{body.issued_at});
+  if (io.since(version_holding)) io(time_field{body.issued_at});
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_leave& body) {
   io(name_field(body.nsp), body.receivers, rooms_field(body.rooms));
-  if (io.since(6)) io(time_field{body.issued_at}, body.serial);
+  if (io.since(version_holding)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_disconnect& body) {
   io(name_field(body.nsp), body.receivers, body.close);
-  if (io.since(6)) io(time_field{body.issued_at}, body.serial);
+  if (io.since(version_holding)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_close& body) {
   io(name_field(body.nsp), body.receivers);
-  if (io.since(6)) io(time_field{body.issued_at}, body.serial);
+  if (io.since(version_holding)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, fetch_sockets& body) {
   io(body.request, name_field(body.nsp), body.receivers);
-  if (io.since(6)) io(body.limit, body.with_handshakes);
+  if (io.since(version_holding)) io(body.limit, body.with_handshakes);
 }
 
 template <class Archive>
@@ -117,7 +118,7 @@ void serialize(Archive& io, found_socket& body) {
 template <class Archive>
 void serialize(Archive& io, sockets_found& body) {
   io(body.request, body.part, body.last, list_of(body.sockets, bounds::found_sockets_max, 32));
-  if (io.since(6)) io(body.omitted);
+  if (io.since(version_holding)) io(body.omitted);
   io.check(body.part <= bounds::parts_max);
 }
 
@@ -139,7 +140,7 @@ void serialize(Archive& io, server_answer& body) {
 template <class Archive>
 void serialize(Archive& io, count_sockets& body) {
   io(body.request, name_field(body.nsp), body.receivers);
-  if (io.since(5)) io(body.purpose);
+  if (io.since(version_confirming)) io(body.purpose);
   // A later version may know more purposes.
   if constexpr (Archive::is_loading::value) {
     if (body.purpose > count_purpose::with_connecting) body.purpose = count_purpose::count;
@@ -149,7 +150,7 @@ void serialize(Archive& io, count_sockets& body) {
 template <class Archive>
 void serialize(Archive& io, socket_count& body) {
   io(body.request, body.count);
-  if (io.since(5)) io(rooms_field(body.unconfirmed));
+  if (io.since(version_confirming)) io(rooms_field(body.unconfirmed));
 }
 
 template <class Archive>
@@ -187,7 +188,7 @@ void serialize(Archive& io, forward_close& body) {
 template <class Archive>
 void serialize(Archive& io, layer_message& body) {
   io(body.owner, data_field(body.payload));
-  if (io.since(6)) io(time_field{body.issued_at}, body.is_for_actor);
+  if (io.since(version_holding)) io(time_field{body.issued_at}, body.is_for_actor);
 }
 
 template <class Archive>
@@ -236,7 +237,7 @@ void serialize(Archive& io, service_list::entry& body) {
 template <class Archive>
 void serialize(Archive& io, service_list& body) {
   io(body.asks, list_of(body.services, bounds::services_max, 5));
-  if (io.since(6)) io(body.serial);
+  if (io.since(version_holding)) io(body.serial);
 }
 
 template <class Archive>
@@ -253,7 +254,7 @@ void serialize(Archive& io, barrier_request& body) {
 template <class Archive>
 void serialize(Archive& io, barrier& body) {
   io(name_field(body.nsp), body.number);
-  if (io.since(6)) io(body.serial);
+  if (io.since(version_holding)) io(body.serial);
 }
 
 struct node_field {
@@ -327,12 +328,12 @@ void serialize(Archive& io, credit& body) {
 template <class Archive>
 void serialize(Archive& io, heartbeat& body) {
   io(body.session, body.position, body.position_bytes);
-  if (io.since(3)) io(body.cause);
-  if (io.since(6)) {
+  if (io.since(version_resuming)) io(body.cause);
+  if (io.since(version_holding)) {
     io(time_field{body.sent_at}, body.resets, body.stale_before, body.held_lost_before,
        body.actor_lost_before, body.missed_removal);
   }
-  if (io.since(7)) io(body.needs_answer, body.is_idle);
+  if (io.since(version_idling)) io(body.needs_answer, body.is_idle);
   // A later version may know more causes.
   if constexpr (Archive::is_loading::value) body.cause = std::min(body.cause, gap_cause::reset);
 }

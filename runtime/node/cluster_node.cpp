@@ -322,8 +322,7 @@ cluster_view cluster_node::view() const {
   if (const auto* const yields = core_.yields()) snapshot.yields_to = yields->record.name;
   snapshot.refutations = core_.refutations();
   snapshot.slowed = signals_->pressure.slowed();
-  snapshot.join_wait_count = core_.waits().count;
-  snapshot.join_wait_time = core_.waits().time;
+  snapshot.joins = core_.waits();
   snapshot.has_joined = core_.has_joined();
   snapshot.is_joining = core_.is_joining();
   snapshot.missing = core_.missing();

@@ -4,6 +4,7 @@
 #include "runtime/base/time.hpp"
 #include "runtime/links/node_links.hpp"
 #include "runtime/membership/swim.hpp"
+#include "runtime/node/join_waits.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -29,19 +30,19 @@ struct member_view {
   std::uint64_t resent = 0;
 };
 
-/// All that a node knows about its cluster, at one moment.
+/// All that a node knows about its cluster, at one moment. It has whole structs of counters, so
+/// that a new counter needs no copy of its own.
 struct cluster_view {
   time_point taken_at;
   std::vector<member_view> members;  // This node comes first, and the others are sorted by name.
   std::size_t health = 0;            // 0 is best; see `membership::local_health`.
   membership::counters membership;
   links::link_counters links;
+  join_waits joins;
   std::string key_names;          // The names of the cluster's keys, the key in use first.
   std::string yields_to;          // The unreachable member because of which this node is unready.
   std::uint64_t refutations = 0;  // Grows when other nodes may have taken this node for dead.
   std::uint64_t slowed = 0;       // How often `backpressure` has slowed or refused a sender.
-  std::uint64_t join_wait_count = 0;  // The joins that have waited for the members' confirmations.
-  duration join_wait_time{};
   std::string name_holder{};      // The address of the node that has this node's name.
   bool has_lost_address = false;  // True while it stays out of its cluster; see reach_rule.hpp.
   /// True once the node has ended its search for the cluster; see join_rule.hpp.

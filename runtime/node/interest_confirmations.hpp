@@ -14,6 +14,7 @@
 
 #include "runtime/cluster/exchange.hpp"
 #include "runtime/directory/room_directory.hpp"
+#include "runtime/node/join_waits.hpp"
 
 #include <deque>
 #include <functional>
@@ -24,12 +25,6 @@
 #include <vector>
 
 namespace gossamer::node {
-
-/// The callers that have had to wait, for metrics.
-struct join_waits {
-  std::uint64_t count = 0;
-  duration time{};
-};
 
 class interest_confirmations {
  public:

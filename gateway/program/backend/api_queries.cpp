@@ -8,6 +8,7 @@
 #include "runtime/base/room_pattern.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 namespace gossamer::backend {
@@ -70,9 +71,35 @@ std::string presence_of(const context& app, const std::string& room) {
   return list + object_writer().add("complete", false).add("missing", missing).finish().substr(1);
 }
 
-std::string answer_for_nobody(route op) {
-  if (op == route::ask) return answer_of(broadcast_answers());
-  return op == route::count ? answer_of(counted_sockets()) : answer_of(found_sockets({}));
+broadcast_operator asked_sockets(const context& app, const command& instruction) {
+  return selection_of(app.io, instruction).timeout(instruction.timeout);
+}
+
+task<std::string> answer_ask(context& app, const command& instruction) {
+  if (instruction.selects_nobody()) co_return answer_of(broadcast_answers());
+  const broadcast_operator selected = asked_sockets(app, instruction);
+  const broadcast_answers summary =
+      co_await selected.emit_with_ack(instruction.event, instruction.arguments);
+  co_return answer_of(summary);
+}
+
+task<std::string> answer_count(context& app, const command& instruction) {
+  if (instruction.selects_nobody()) co_return answer_of(counted_sockets());
+  const broadcast_operator selected = asked_sockets(app, instruction);
+  const counted_sockets summary = co_await selected.count_sockets();
+  co_return answer_of(summary);
+}
+
+task<std::string> answer_sockets(context& app, const command& instruction) {
+  if (instruction.selects_nobody()) co_return answer_of(found_sockets({}));
+  const broadcast_operator selected = asked_sockets(app, instruction);
+  const fetch_options fetching{.limit = instruction.limit, .with_handshakes = false};
+  const found_sockets summary = co_await selected.fetch_sockets(fetching);
+  co_return answer_of(summary);
+}
+
+task<std::string> answer_presence(context& app, const command& instruction) {
+  co_return presence_of(app, instruction.room);
 }
 
 /// One selection that reaches each node and lane that the commands change.
@@ -121,22 +148,23 @@ broadcast_operator selection_of(server& io, const command& instruction) {
 }
 
 task<std::string> answer_query(context& app, const command& instruction) {
-  if (instruction.op == route::presence) co_return presence_of(app, instruction.room);
-  if (instruction.selects_nobody()) co_return answer_for_nobody(instruction.op);
-  const broadcast_operator selected =
-      selection_of(app.io, instruction).timeout(instruction.timeout);
-  if (instruction.op == route::ask) {
-    const broadcast_answers summary =
-        co_await selected.emit_with_ack(instruction.event, instruction.arguments);
-    co_return answer_of(summary);
+  // The switch has no default, so the compiler warns of a new route that it lacks.
+  switch (instruction.op) {
+    case route::ask: return answer_ask(app, instruction);
+    case route::sockets: return answer_sockets(app, instruction);
+    case route::count: return answer_count(app, instruction);
+    case route::presence: return answer_presence(app, instruction);
+    case route::emit:
+    case route::join:
+    case route::leave:
+    case route::disconnect:
+    case route::batch:
+    case route::revoke:
+    case route::publish:
+    case route::history:
+    case route::forget: break;
   }
-  if (instruction.op == route::count) {
-    const counted_sockets summary = co_await selected.count_sockets();
-    co_return answer_of(summary);
-  }
-  const fetch_options fetching{.limit = instruction.limit, .with_handshakes = false};
-  const found_sockets summary = co_await selected.fetch_sockets(fetching);
-  co_return answer_of(summary);
+  throw std::logic_error("the route is no query");
 }
 
 }  // namespace gossamer::backend
