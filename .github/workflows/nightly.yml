@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments: [--full, --tsan, --long node_matrix]
+        arguments: [--full, --tsan, --long node_matrix, long_simulation_planted]
     uses: ./.github/workflows/ci.yml
     with:
       arguments: ${{ matrix.arguments }}

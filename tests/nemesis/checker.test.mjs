@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { emptyHistory } from './checker/history.mjs';
+import { Timeline } from './checker/timeline.mjs';
 import { all, brokenLink, declareCases, fault, linkBreaks, logs, logsLoss, longAgo, nothingLogged } from './lib/made_up.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
 
@@ -415,6 +416,16 @@ const refused = {
 };
 
 declareCases(flawless, accepted, refused);
+
+for (const [name, length_ms, settling_ms] of [['a brief cut', 900, 3000], ['a cut', 2000, 7000], ['a cut beyond the hold', 4000, 22_000]]) {
+  it(`${name} excuses nothing from ${settling_ms} ms after its end`, () => {
+    const to = 2000 + length_ms;
+    const history = flawless();
+    all(shortHold, fault('cut', ['n2'], ['n0', 'n1'], 2000, to), round({ healedAt: 39_000 }))(history);
+    const isShakenAt = (time) => new Timeline(history).isShaken(time, time);
+    assert.deepEqual([isShakenAt(to + settling_ms - 1), isShakenAt(to + settling_ms + 1)], [true, false]);
+  });
+}
 
 it('marks violations, and adds up the excuses of all plans', () => {
   const lines = linesOf('plan', { violations: { losses: ['one', 'two'] }, excuses: { 'crashes.deadPeer': 3 } });
