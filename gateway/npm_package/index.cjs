@@ -136,7 +136,8 @@ class Gossamer extends EventEmitter {
     warnOfNumber(this.#rules, key);
     if (affinity) return affinity.claim(checkKey(key), socket);
     if (this.#localKeys) {
-      const refusal = this.#localKeys.use(await this.#localKeys.loaded(checkKey(key)), socket);
+      const result = this.#localKeys.loaded(checkKey(key));
+      const refusal = this.#localKeys.use(typeof result === 'string' ? result : await result, socket);
       if (refusal) throw refusal;
       return true;
     }

@@ -13,7 +13,7 @@ import { endless_ms, patience_ms, waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { barrier, each, polling, range } from '../cluster/lib.mjs';
 import {
-  alone, claim, disconnected, holds, keyAt, layouts, nameOf, newKey, next, reconnecting, recorded, release, transports,
+  alone, claim, disconnected, holds, keyAt, layouts, nameOf, newKey, next, reconnecting, recorded, release, retire, transports,
 } from './lib.mjs';
 
 const retiring = { count: 2, retires: true };
@@ -21,13 +21,6 @@ const draining = { ...retiring, affinity: { drainMs: endless_ms } };
 const concurrency = 4;
 /** Stands for a slow network. */
 const latencyMs = 800;
-
-/** Does what the agent of `gossamer run` does. */
-function retire(worker, order) {
-  worker.isRetiring = true;
-  return worker.run(({ retire }, order) => void retire(order).then(() => process.kill(process.pid)),
-    { defaultDrainMs: endless_ms, spreadMs: 1000, ...order });
-}
 
 async function stop(worker) {
   process.kill(worker.pid, 'SIGTERM');

@@ -28,17 +28,17 @@ const clientFaults = [
   ['front', 'engine/connection Connection.onMessage'],
   ['front', 'adapter/mirror Mirror.setUser'],
   ['front', 'adapter/mirror Mirror.attach'],
-  ['front', 'affinity/keys Keys.active'],
-  ['front', 'affinity/socket_route SocketRoute.add'],
-  ['front', 'affinity/session_router SessionRouter.pause'],
-  ['front', 'affinity/tunnels Tunnels.open', (game) => ({ query: { game } })],
+  ['front', 'affinity/keys/keys Keys.active'],
+  ['front', 'affinity/sockets/socket_route SocketRoute.add'],
+  ['front', 'affinity/sockets/session_router SessionRouter.pause'],
+  ['front', 'affinity/requests/tunnels Tunnels.open', (game) => ({ query: { game } })],
   ['front', 'engine/upgrades Upgrades.passForHolder', (game) => ({ query: { game } })],
-  ['holder', 'affinity/entrance Entrance.repeatHandshake'],
+  ['holder', 'affinity/requests/entrance Entrance.repeatHandshake'],
   ['holder', 'server/child Child.expectSession'],
   ['holder', 'engine/connection Connection.announce'],
   ['holder', 'server/child Child.onUpgrade'],
-  ['holder', 'affinity/socket_route SocketRoute.work'],
-  ['holder', 'affinity/socket_route SocketRoute.awaitInput'],
+  ['holder', 'affinity/sockets/socket_route SocketRoute.work'],
+  ['holder', 'affinity/sockets/socket_route SocketRoute.awaitInput'],
 ];
 
 const countsOf = (worker) => worker.run(({ io }) => [io.engine.clientsCount, io.sockets.sockets.size].join());
@@ -71,13 +71,13 @@ describe('the other clients stay', () => {
 
   it('if the holder throws before it accepts a request', withBystanders(async (arena, front, holder) => {
     const key = await keyAt(holder);
-    const message = await plantFault(holder, 'affinity/keys Keys.own');
+    const message = await plantFault(holder, 'affinity/keys/keys Keys.own');
     assert.equal((await arena.request(front, `/?game=${key}`, { method: 'DELETE' })).status, 503);
     await warned(holder, message);
   }));
 
   it('if the key of a response makes the package throw', withBystanders(async (arena, front) => {
-    const message = await plantFault(front, 'affinity/keys Keys.onTaken');
+    const message = await plantFault(front, 'affinity/keys/keys Keys.onTaken');
     await assert.rejects(arena.request(front, `/new?code=${newKey()}`), { code: 'ECONNRESET' });
     await warned(front, message);
   }));
@@ -98,7 +98,7 @@ describe('the other clients stay', () => {
 
   it('if the end of a session makes the package throw', withBystanders(async (arena, front) => {
     const { socket } = await arena.connect(front);
-    const message = await plantFault(front, 'affinity/socket_route SocketRoute.onSessionClose');
+    const message = await plantFault(front, 'affinity/sockets/socket_route SocketRoute.onSessionClose');
     socket.io.engine.close();
     await warned(front, message);
   }));
@@ -116,7 +116,8 @@ describe('the other clients stay', () => {
     client.socket.io.engine.write('0');
     await atGate(front, otherKey);
     await arena.openGate(ownKey);
-    await disconnected(client);
+    await waitFor(() => holder.run(({ io }) => io.sockets.sockets.size === 2), 'the second socket beside the bystander');
+    client.socket.io.engine.close();
     assert.deepEqual(await arena.holdersOf(otherKey), [holder.pid]);
     assert.doesNotMatch(front.app.process.output.slice(outputLength), /error in gossamer/);
   }));

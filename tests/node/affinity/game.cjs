@@ -1,7 +1,10 @@
 // An application that keeps its games in a Map. APP_SETTINGS has its settings as JSON; README.md lists them.
 'use strict';
+const cluster = require('node:cluster');
 const { once } = require('node:events');
+const { appendFileSync, existsSync, readFileSync } = require('node:fs');
 const { setTimeout: delay } = require('node:timers/promises');
+const { closeUnansweredConnections } = require('../../../gateway/npm_package/lib/run/unanswered_connections.cjs');
 const { socketIoPackage } = require('../variant.cjs');
 const { attach, offerServers, pid, settings } = require('../workers/control.cjs');
 const { runInWorkers } = require('../workers/primary.cjs');
@@ -14,12 +17,13 @@ if (retirement) retirement.listeners.watch();
 const databaseMs = 50;
 const games = new Map();
 const journal = [];
-/** A case may set the functions `save` and `restore`, which run before the application's own. */
+/** A case may set the functions `load`, `save` and `restore`, which run before the application's own. */
 const hooks = {};
 
 /** The subject is a socket's id or a key. All processes of a machine share the clock. */
 const record = (subject, kind, value) => void journal.push({ subject, kind, value, pid, time: process.hrtime.bigint() });
 const movesOf = (game) => games.get(String(game)) ?? games.set(String(game), []).get(String(game));
+const fileOf = (game) => `${settings.storage}/${encodeURIComponent(game)}`;
 
 /** The header x-refuse names a check and the process in which it fails. */
 const refuses = (check, { headers }) => headers['x-refuse'] === `${check} ${pid}`;
@@ -54,6 +58,7 @@ async function onConnection(socket) {
   });
   socket.on('play', (game, move, ack) => {
     const count = movesOf(game).push(move);
+    if (settings.storage) appendFileSync(fileOf(game), `${move}\n`);
     socket.emit('played', move);
     ack?.(count);
   });
@@ -74,6 +79,16 @@ const handover = {
   },
 };
 
+async function load(key) {
+  record(key, 'load');
+  await hooks.load?.(key);
+  if (existsSync(fileOf(key))) games.set(key, readFileSync(fileOf(key), 'utf8').split('\n').slice(0, -1));
+}
+
+function rulesOf({ saves, storage, affinity }) {
+  return saves || storage ? { ...saves && handover, ...storage && { load }, ...affinity } : affinity;
+}
+
 async function serve() {
   const { Server } = require(socketIoPackage);
   const server = createSite(settings, { movesOf, record });
@@ -82,7 +97,7 @@ async function serve() {
     parser: settings.msgpack && require('socket.io-msgpack-parser'),
     ...settings.options,
   });
-  const gossamer = attach(io, { affinity: settings.saves ? handover : settings.affinity });
+  const gossamer = attach(io, { affinity: rulesOf(settings) });
   gossamer.on('keyLost', (key) => record(key, 'keyLost', games.delete(key)));
   io.engine.use((request, _, next) => {
     request.checkedBy = pid;
@@ -93,4 +108,5 @@ async function serve() {
   offerServers({ io, servers: [io], server, gossamer, games, hooks, journal, record, ...retirement, ...globalThis.ruleProbes });
 }
 
+cluster.on('fork', (worker) => closeUnansweredConnections(worker.process)); // As `gossamer run` does.
 runInWorkers(serve);

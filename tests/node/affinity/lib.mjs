@@ -12,7 +12,7 @@ import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
 import { isAlive, program, sumIn, temporaryFolder } from '../../lib/launcher.mjs';
 import { secret } from '../../lib/stage.mjs';
-import { patience_ms, waitFor } from '../../lib/wait.mjs';
+import { endless_ms, patience_ms, waitFor } from '../../lib/wait.mjs';
 import { Client, NodeStage, each, fileAt, linked, polling, range, staged, websocket } from '../cluster/lib.mjs';
 import { folderVariables } from '../workers/stage.mjs';
 
@@ -234,6 +234,19 @@ export const recorded = (worker, subject, kind, count = 1) => waitFor(async () =
   const values = (await journalOf(worker, subject)).filter((entry) => entry.kind === kind).map(({ value }) => value);
   return values.length >= count && values;
 }, `${count} of '${kind}' about ${subject}`);
+
+/** From now on the worker records the message of each warning, with its code as the subject and the kind `warning`. */
+export const recordWarnings = (worker) =>
+  worker.run(({ gossamer, record }) => void gossamer.on('warning', ({ code, message }) => record(code, 'warning', message)));
+
+/** Does what the agent of `gossamer run` does. */
+export function retire(worker, order) {
+  worker.isRetiring = true;
+  return worker.run(({ retire }, order) => void retire(order).then(() => process.kill(process.pid)),
+    { defaultDrainMs: endless_ms, spreadMs: 1000, ...order });
+}
+
+export const gameAt = (worker, key) => worker.run(({ games }, key) => games.get(key), key);
 
 /** The sum of `gossamer_affinity_NAME` over these workers. */
 export const metricOf = async (workers, name, ...labels) =>

@@ -14,7 +14,7 @@ export async function startPlayers(arena, front, connection) {
       let attempt = 0;
       loops.repeat(`${name} with the key in the ${part}`, () => waitFor(async () => {
         assert.ok(client.socket.active, `the client does not reconnect after [${client.disconnects}]`);
-        assert.ok(!client.disconnects.includes('ping timeout'), 'the client has stalled');
+        assert.ok(!client.disconnects.includes('ping timeout'), `the client on ${name} with the key in the ${part} has stalled`);
         if (!client.socket.connected) return false;
         const move = `${name} ${attempt++}`;
         const count = await client.ask('play', game, move).catch(({ message }) => assert.match(message, /disconnected/));

@@ -8,11 +8,10 @@ import { endless_ms, waitFor } from '../../lib/wait.mjs';
 import { barrier, each, linked, range, staged, websocket } from '../cluster/lib.mjs';
 import { childrenOf } from '../project.mjs';
 import {
-  Arena, alone, atGate, claim, costlyLayouts, disconnected, handOver, holds, keyAt, keysOf, launch, newKey, recorded,
+  Arena, alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, keysOf, launch, newKey, recorded,
 } from './lib.mjs';
 import { startPlayers } from './players.mjs';
 
-const gameAt = (worker, key) => worker.run(({ games }, key) => games.get(key), key);
 const pair = { count: 2, saves: true };
 
 /** Makes `save` or `restore` wait for the gate of its key. */

@@ -165,8 +165,8 @@ describe('rules', { concurrency: 2 }, () => {
     const assertThrows = (affinity, cause) => assert.throws(() => attach(new Server(http.createServer()), { affinity }), cause);
     for (const affinity of [7, true, () => 1]) assertThrows(affinity, /affinity/);
     for (const [name, value] of [
-      ...['request', 'connect', 'event', 'sent', 'response', 'has', 'save', 'restore', 'repeat', 'keepData', 'drainMs', 'keysMax']
-        .map((member) => [member, 'text']),
+      ...['request', 'connect', 'event', 'sent', 'response', 'has', 'load', 'save', 'restore', 'repeat', 'keepData', 'numberKeys',
+        'drainMs', 'keysMax'].map((member) => [member, 'text']),
       ['events', () => 1], ['repeat', [{}]], ['repeat', range(9).map(String)], ['drainMs', -1], ['drainMs', NaN],
       ['keysMax', 0], ['keysMax', 1.5],
     ]) assertThrows({ request() {}, save() {}, restore() {}, [name]: value }, new RegExp(name));

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
-import { get } from '../../lib/launcher.mjs';
+import { get, temporaryFolder } from '../../lib/launcher.mjs';
 import { secret } from '../../lib/stage.mjs';
 import { waitFor } from '../../lib/wait.mjs';
-import { Site, allEnded, ask, source, workersIn } from './lib.mjs';
+import { Site, allEnded, ask, descendantsOf, exitCodeOf, rules, source, workersIn } from './lib.mjs';
 
 const oneWorker = ['--workers=1', 'app.cjs'];
 const linesOf = (site, pattern) => site.app.output.match(pattern) ?? [];
@@ -138,4 +138,18 @@ describe('habits', { concurrency: 2 }, () => {
     isCounting = false;
     await counting;
   });
+});
+
+it('key, members and trace ask the application of the current folder', async (t) => {
+  const env = { ...rules, TMPDIR: temporaryFolder(), XDG_RUNTIME_DIR: temporaryFolder() };
+  const sites = await Promise.all([0, 1].map(() => new Site(t, {}, env).run()));
+  for (const [index, site] of sites.entries()) await site.connect({ game: `game${index}` });
+  for (const [index, site] of sites.entries()) {
+    const nodesNamedBy = ({ output }) => descendantsOf(site.app.pid).filter((pid) => output.includes(`-${pid}`));
+    const [members, trace] = [site.command(['members']), site.command(['trace', '--json', '--key', 'any'])];
+    await Promise.all([exitCodeOf(members), trace.waitFor(() => trace.output.match(/"start"/g)?.length === 2, 'the start')]);
+    assert.deepEqual([nodesNamedBy(members).length, nodesNamedBy(trace).length], [2, 2], members.output + trace.output);
+    await waitFor(async () => await exitCodeOf(site.command(['key', `game${index}`])) === 0, 'the news of the holder');
+    assert.equal(await exitCodeOf(site.command(['key', `game${1 - index}`])), 1);
+  }
 });

@@ -12,7 +12,7 @@ const { unservedText } = require('./losses.cjs');
 const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
 const { Supervisor } = require('./supervisor.cjs');
-const { wrap } = require('../base/internals.cjs');
+const { closeUnansweredConnections } = require('./unanswered_connections.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, hasCluster } = require('../process/groups.cjs');
 const { keysDrainMs, spreadMs, stopMs } = require('../base/timeouts.cjs');
@@ -36,21 +36,6 @@ function whyNoProgram() {
     if (failure.code !== 'program_missing' || hasCluster()) throw failure;
     return String(failure.message);
   }
-}
-
-/**
- * Node keeps a connection open for ever if its worker ends before it has accepted or returned it.
- * @param {ChildProcess} worker
- */
-function closeUnansweredConnections(worker) {
-  /** @type {Map<number, { close(): void }>} at most one for each port */
-  const connections = new Map();
-  wrap(worker, 'send', (_, original, args) => {
-    if (args[0].act === 'newconn') connections.set(args[0].seq, args[1]);
-    return original.apply(worker, args);
-  });
-  worker.on('internalMessage', ({ ack }) => connections.delete(ack));
-  worker.once('exit', () => setImmediate(() => connections.forEach((connection) => connection.close())));
 }
 
 class Primary {

@@ -61,8 +61,8 @@ class Handover {
   #reportedProblems = new Map();
   /** @type {Map<HeldKey, Promise<Copy>>} the keys that are under way */
   #copies = new Map();
-  /** @type {Set<HeldKey>} the keys of this run that are saved and restored, or have failed */
-  #copiedEntries = new Set();
+  /** @type {Map<HeldKey, boolean>} for each key of this run, true if it is saved and restored, and false if that has failed */
+  #copiedEntries = new Map();
   /** @type {HeldKey[]} the keys that wait for their handover, with the next one last */
   #queue = [];
   /** @type {Map<object, Set<HeldKey>> | undefined} the keys of each connection, while keys are handed over */
@@ -128,7 +128,7 @@ class Handover {
 
   /** A stop passes here several times, so a key causes only one warning. A failed handover has its own. */
   warnOfEndingKeys() {
-    if (!this.#workers.child?.hasCluster) return;
+    if (!this.#workers.child?.hasCluster || this.#affinity.rules.load) return;
     const entries = this.#affinity.dependents.occupiedKeys
       .filter((entry) => !this.#endingEntries.has(entry) && !this.#reportedProblems.has(entry));
     for (const entry of entries) this.#endingEntries.add(entry);
@@ -179,10 +179,14 @@ class Handover {
    * @type {(router?: object) => Promise<unknown> | undefined} nothing if no key of the connection remains to be saved
    */
   whenSaved(router) {
-    const entries = [...(router && this.#entriesByRouter?.get(router)) ?? []]
-      .filter((entry) => this.#keys.isHeld(entry) && !this.#copiedEntries.has(entry));
+    const entries = this.#heldKeysOf(router).filter((entry) => !this.#copiedEntries.has(entry));
     for (const entry of entries) if (!this.#copies.has(entry)) this.#queue.push(entry);
     return entries.length > 0 ? Promise.all(entries.map((entry) => this.#copyOnce(entry))) : undefined;
+  }
+
+  /** @param {object} [router] */
+  #heldKeysOf(router) {
+    return [...(router && this.#entriesByRouter?.get(router)) ?? []].filter((entry) => this.#keys.isHeld(entry));
   }
 
   async #drain() {
@@ -320,7 +324,10 @@ class Handover {
   /** @type {(entry: HeldKey) => Promise<Copy>} It never rejects, and never waits for another key. */
   #copyOnce(entry) {
     const copy = this.#copies.get(entry)
-      ?? this.#copy(entry).catch((failure) => ({ problem: textOf(failure) })).finally(() => this.#copiedEntries.add(entry));
+      ?? this.#copy(entry).catch((failure) => /** @type {Copy} */ ({ problem: textOf(failure) })).then((result) => {
+        this.#copiedEntries.set(entry, !result.problem);
+        return result;
+      });
     this.#copies.set(entry, copy);
     return copy;
   }
@@ -341,6 +348,9 @@ class Handover {
     const { key, members } = entry;
     const otherSaves = () => [...members].flatMap(({ router }) => this.whenSaved(router) ?? []);
     for (let saves; (saves = otherSaves()).length > 0;) await Promise.all(saves);
+    // A key without state, such as that of a finished game, is no reason to close the players of a game that must stay.
+    const hasFailed = (/** @type {HeldKey} */ other) => this.#copiedEntries.get(other) === false;
+    if (!value && [...members].some(({ router }) => this.#heldKeysOf(router).some(hasFailed))) return false;
     let isGiven = false;
     while (this.#keys.isHeld(entry)) {
       isGiven = true;

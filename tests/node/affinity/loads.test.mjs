@@ -1,0 +1,156 @@
+// The rule `load` reads a stored game when a worker takes its key.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { describe, it } from 'node:test';
+import { temporaryFolder } from '../../lib/launcher.mjs';
+import { endless_ms, waitFor } from '../../lib/wait.mjs';
+import { barrier, each } from '../cluster/lib.mjs';
+import {
+  alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, newKey, recordWarnings, recorded, release,
+  sharing,
+} from './lib.mjs';
+import { startPlayers } from './players.mjs';
+
+const storage = temporaryFolder();
+const failure = /a rule of affinity has failed/;
+
+function storedKey(...moves) {
+  const key = newKey();
+  fs.writeFileSync(`${storage}/${key}`, moves.map((move) => `${move}\n`).join(''));
+  return key;
+}
+
+const loadCount = async (arena, key) => (await arena.history(key)).filter(([, kind]) => kind === 'load').length;
+const movesAt = async (arena, front, key) => JSON.parse((await arena.request(front, `/moves?game=${key}`)).body);
+
+/** The loads of this key wait for its gate at all workers. They fail while the worker has `hooks.isBroken`. */
+const controlLoads = (arena, key, isBroken = false) => each(arena.workers, (worker) => worker.run(({ hooks, gate }, slowKey, isBroken) => {
+  hooks.isBroken = isBroken;
+  hooks.load = async (key) => {
+    if (key === slowKey) await gate(key).opened;
+    if (hooks.isBroken) throw new Error('the database is away');
+  };
+}, key, isBroken));
+
+const layouts = [['in a lone process', { count: 1, hasHosts: true }],
+  ...costlyLayouts.map(([place, layout]) => [place, { ...layout, count: 2 }])];
+
+for (const [place, layout] of layouts) {
+  describe(`load ${place}`, () => {
+    const shared = sharing({ ...layout, storage });
+
+    it('runs once, and all traffic of its key waits for it', shared(async (arena, front, other = front) => {
+      const key = storedKey('stored');
+      await controlLoads(arena, key);
+      const [mover, bystander] = await each([front, other], (worker) => arena.connect(worker));
+      const counts = Promise.all([mover.ask('play', key, 'event'),
+        ...['query', 'auth'].map(async (part) => (await arena.connect(other, { [part]: { game: key } })).ask('play', key, part))]);
+      const moves = movesAt(arena, other, key);
+      await waitFor(() => loadCount(arena, key), 'the load');
+      assert.equal(await bystander.ask('play', storedKey('other'), 'move'), 2);
+      await arena.openGate(key);
+      assert.deepEqual([(await counts).sort(), (await moves)[0], await loadCount(arena, key)], [[2, 3, 4], 'stored', 1]);
+    }));
+
+    it('precedes the result of claim, and runs again after a release', shared(async (arena, worker) => {
+      const key = storedKey('first');
+      const claimed = () => worker.run(async ({ gossamer, games }, key) => await gossamer.claim(key) && games.get(key), key);
+      assert.deepEqual([await claimed(), await claimed(), await loadCount(arena, key)], [['first'], ['first'], 1]);
+      await release(worker, key);
+      fs.appendFileSync(`${storage}/${key}`, 'second\n');
+      assert.deepEqual(await movesAt(arena, worker, key), ['first', 'second']);
+    }));
+
+    it('is skipped for a key that the server makes', shared(async (arena, worker, other = worker) => {
+      const [sentKey, answeredKey] = [newKey(), newKey()];
+      await (await arena.connect(worker)).ask('create', sentKey);
+      await arena.request(worker, `/new?code=${answeredKey}`);
+      for (const key of [sentKey, answeredKey]) {
+        assert.deepEqual([(await arena.request(other, `/?game=${key}`)).pid, await loadCount(arena, key)], [worker.pid, 0]);
+      }
+    }));
+
+    it('refuses the traffic if it fails, and the next use tries again', shared(async (arena, front, holder = front) => {
+      const key = storedKey('stored');
+      await controlLoads(arena, undefined, true);
+      await assert.rejects(claim(holder, key), failure);
+      for (const worker of [front, holder]) assert.equal((await arena.request(worker, `/moves?game=${key}`)).status, 503);
+      assert.deepEqual(await each(arena.workers, (worker) => gameAt(worker, key)), arena.workers.map(() => undefined));
+      await controlLoads(arena);
+      assert.equal(await (await arena.connect(front)).ask('play', key, 'move'), 2);
+    }));
+  });
+}
+
+for (const [place, layout] of costlyLayouts) {
+  describe(`stored games ${place}`, () => {
+    const settings = { ...layout, storage, count: 2 };
+    const stopping = { ...settings, retires: true };
+
+    it('no event reaches a handler while load fails', alone(settings, async (arena, front, holder) => {
+      const key = storedKey('stored');
+      await controlLoads(arena, undefined, true);
+      await assert.rejects(claim(holder, key), failure);
+      for (const worker of [front, holder]) {
+        const client = await arena.connect(worker);
+        client.socket.emit('play', key, 'refused');
+        await waitFor(async () => client.disconnects[0] ?? (await arena.history(client.id)).some(([, kind]) => kind === 'error'),
+          'the refusal');
+      }
+      await controlLoads(arena);
+      assert.deepEqual(await movesAt(arena, front, key), ['stored']);
+    }));
+
+    it('a load that ends after its timeout closes the clients of its key', alone({ ...settings, count: 1 }, async (arena, worker) => {
+      const key = storedKey('stored');
+      await Promise.all([controlLoads(arena, key), recordWarnings(worker)]);
+      assert.equal((await arena.request(worker, `/moves?game=${key}`)).status, 503);
+      await controlLoads(arena);
+      const client = await arena.connect(worker);
+      assert.equal(await client.ask('play', key, 'move'), 2);
+      await arena.openGate(key);
+      await disconnected(client);
+      assert.match((await recorded(worker, 'rule_failed', 'warning')).join(), /load has/);
+      assert.deepEqual([await movesAt(arena, worker, key), await loadCount(arena, key)], [['stored', 'move'], 3]);
+    }));
+
+    it('load is skipped after restore', alone({ ...settings, saves: true }, async (arena, heir, leaver) => {
+      const key = await keyAt(leaver, ['in memory']);
+      assert.deepEqual(await handOver(leaver), { handedOver: 1, kept: 0 });
+      assert.deepEqual([await movesAt(arena, heir, key), await loadCount(arena, key)], [['in memory'], 1]);
+    }));
+
+    it('a key is loaded elsewhere only after the last handler of its holder', alone(stopping, async (arena, heir, leaver) => {
+      await leaver.run(({ stopState }, stopMs) => { stopState.plan = { stopMs }; }, endless_ms); // As under `gossamer run`.
+      const guest = await arena.guest(heir, leaver);
+      const { key, id } = guest;
+      await leaver.run(({ socketOf, gate, fs }, id, file) => void socketOf(id).on('think', async (ack) => {
+        await gate('thought').opened;
+        ack(fs.appendFileSync(file, 'thought\n'));
+      }), id, `${storage}/${key}`);
+      const answer = guest.ask('think');
+      await atGate(leaver, 'thought');
+      process.kill(leaver.pid, 'SIGTERM');
+      await waitFor(() => leaver.run(async ({ gossamer }) => !await gossamer.isReady()), 'the stop');
+      await barrier([heir], []);
+      assert.equal(await holds(heir, key), false);
+      await leaver.run(({ gate }) => gate('thought').open()).catch(() => {}); // The worker may end before it answers.
+      await Promise.all([answer, leaver.ended()]);
+      assert.deepEqual(await movesAt(arena, heir, key), ['thought']);
+      assert.doesNotMatch(leaver.app.process.output, /their state ends/);
+    }));
+
+    for (const signal of ['SIGTERM', 'SIGKILL']) {
+      it(`no confirmed move is lost when ${signal} ends each worker in turn`, alone(settings, async (arena, ...workers) => {
+        const { loops, finish } = await startPlayers(arena, workers[0], arena.balanced());
+        for (const worker of workers) {
+          await arena.grow();
+          process.kill(worker.pid, signal);
+          await worker.ended();
+          await loops.advances(2);
+        }
+        await finish(arena.workers[0]);
+      }));
+    }
+  });
+}

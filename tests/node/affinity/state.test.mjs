@@ -1,0 +1,132 @@
+// The situations in which a worker could confirm a change and then lose it. loads.test.mjs covers the rule `load`.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { waitFor } from '../../lib/wait.mjs';
+import { barrier, each, range } from '../cluster/lib.mjs';
+import {
+  alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, keysOf, newKey, recordWarnings, recorded,
+  retire, sharing, transports,
+} from './lib.mjs';
+
+const warningOf = async (worker, code) => (await recorded(worker, code, 'warning')).join('\n');
+
+for (const [place, layout] of costlyLayouts) {
+  const pair = { ...layout, count: 2 };
+  const saving = { ...pair, saves: true };
+
+  describe(`handovers ${place}`, () => {
+    it('numberKeys gives numbers to the application', alone({ ...saving, affinity: { numberKeys: true } },
+      async (_, heir, leaver) => {
+        for (const key of [7, '07']) {
+          await claim(leaver, String(key));
+          await leaver.run(({ games }, key) => void games.set(key, ['move']), key);
+        }
+        assert.deepEqual(await handOver(leaver), { handedOver: 2, kept: 0 });
+        assert.deepEqual([await keysOf(heir), await gameAt(heir, 7), await gameAt(heir, '07')], [['07', 7], ['move'], ['move']]);
+      }));
+
+    it('a number without numberKeys, and a save without a result, cause warnings', alone(saving, async (arena, heir, leaver) => {
+      await each([heir, leaver], recordWarnings);
+      await claim(leaver, '7');
+      await (await arena.connect(leaver)).ask('join', 7);
+      assert.match(await warningOf(leaver, 'number_keys'), /numberKeys/);
+      await handOver(leaver);
+      assert.match(await warningOf(leaver, 'save_empty'), /save/);
+    }));
+
+    it('a handover waits for an async handler', alone(saving, async (arena, heir, leaver) => {
+      const guest = await arena.guest(heir, leaver);
+      const { key, id } = guest;
+      await leaver.run(({ socketOf, games, gate }, id, key) => void socketOf(id).on('think', async (ack) => {
+        await gate(key).opened;
+        ack(games.get(key).push('thought'));
+      }), id, key);
+      await guest.ask('play', key, 'before');
+      const count = guest.ask('think');
+      await atGate(leaver, key);
+      const idleKey = await keyAt(leaver, ['idle']);
+      const result = handOver(leaver);
+      await recorded(leaver, idleKey, 'save');
+      assert.equal(await guest.ask('play', key, 'meanwhile'), 2);
+      await arena.openGate(key);
+      assert.deepEqual([await count, await result], [3, { handedOver: 2, kept: 0 }]);
+      assert.deepEqual(await gameAt(heir, key), ['before', 'meanwhile', 'thought']);
+    }));
+
+    it('a game whose restore throws goes on until its players leave', alone({ ...saving, retires: true },
+      async (arena, heir, leaver) => {
+        const guest = await arena.guest(heir, leaver); // Its first key has no game.
+        const key = await keyAt(leaver);
+        await guest.ask('play', key, 'before');
+        await heir.run(({ hooks }) => { hooks.restore = () => { throw new Error('a new format'); }; });
+        const bystander = await arena.connect(leaver);
+        await retire(leaver);
+        await leaver.app.process.says('a new format');
+        await disconnected(bystander);
+        assert.deepEqual([await guest.ask('play', key, 'after'), await holds(leaver, key)], [2, true]);
+        guest.socket.close();
+        await leaver.ended();
+      }));
+  });
+
+  describe(`two workers and one key ${place}`, () => {
+    const shared = sharing({ ...pair, options: { connectionStateRecovery: {} } });
+
+    it('an event that no rule matches causes a warning', shared(async (arena, front, holder) => {
+      const [key, client] = [await keyAt(holder), await arena.connect(front)];
+      await recordWarnings(front);
+      await front.run(({ socketOf }, id) => void socketOf(id).on('edit', function edit(key, ack) {
+        ack(this.to(key).emit('edited'));
+      }), client.id);
+      await client.ask('edit', key);
+      assert.match(await warningOf(front, 'event_without_key'), /rule event/);
+    }));
+
+    for (const [name, transport] of transports) {
+      it(`a client on ${name} never gets the code of a game at another worker`, shared(async (arena, front, holder) => {
+        const code = await keyAt(holder, ['live']);
+        const [asker, listener] = await each(range(2), () => arena.connect(front, transport));
+        const codes = [];
+        listener.socket.on('created', (game) => codes.push(game.code));
+        await assert.rejects(asker.ask('create', code), /disconnected/);
+        await front.run(({ socketOf }, id, code) => void socketOf(id).emit('created', { code }), listener.id, code);
+        await disconnected(listener);
+        assert.deepEqual([codes, await arena.holdersOf(code), await gameAt(holder, code)], [[], [holder.pid], ['live']]);
+      }));
+    }
+
+    it('a key that is made just after a claim is not confirmed', shared(async (arena, front, holder) => {
+      for (const _ of range(30)) {
+        const [key, client] = [newKey(), await arena.connect(front)];
+        await claim(holder, key);
+        const [{ status }] = await Promise.all([arena.request(front, `/new?code=${key}`).catch(() => ({})),
+          assert.rejects(client.ask('create', key), /disconnected/)]);
+        assert.notEqual(status, 200);
+        await barrier([front, holder], []);
+        assert.equal(await holds(holder, key), true);
+      }
+    }));
+
+    for (const [firstIndex, secondIndex] of [[0, 1], [1, 0], [1, 1]]) {
+      it(`a second CONNECT before the admission reaches its holder: workers ${firstIndex}, ${secondIndex}`,
+        shared(async (arena, ...workers) => {
+          const [first, second] = await each([firstIndex, secondIndex], (index) => keyAt(workers[index]));
+          const nsp = `/${newKey()}`;
+          await each(workers, (worker) => worker.run(({ io, gate, record }, nsp) => void io.of(nsp)
+            .use((_, next) => gate(nsp).opened.then(() => next()))
+            .on('connection', (socket) => record(socket.handshake.auth.game, 'opened')), nsp));
+          const client = await arena.connect(workers[0]);
+          const side = client.socket.io.socket(nsp, { auth: { game: first } });
+          await atGate(workers[firstIndex], nsp);
+          side.auth = { game: second };
+          side.disconnect().connect();
+          await client.ask('worker');
+          await arena.openGate(nsp);
+          await recorded(workers[secondIndex], second, 'opened');
+          await waitFor(() => side.connected, 'the second socket');
+          assert.deepEqual(await arena.history(second), [[workers[secondIndex].pid, 'opened']]);
+          assert.deepEqual([await client.ask('worker'), client.disconnects], [workers[0].pid, []]);
+        }));
+    }
+  });
+}
