@@ -2,17 +2,26 @@
 'use strict';
 const { AsyncResource } = require('node:async_hooks');
 const { once } = require('node:events');
+const fs = require('node:fs');
 const http = require('node:http');
 const { createRequire } = require('node:module');
 const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises');
+const v8 = require('node:v8');
 const { socketIoPackage } = require('../../variant.cjs');
 const { answerPid, attach, offer, settings } = require('../../workers/control.cjs');
 const { runInWorkers } = require('../../workers/primary.cjs');
 const { openSideChannel } = require('../../workers/side_channel.cjs');
 const { Scope } = require('./scope.cjs');
 
-const { port, forks, redisUrl, isGossamer } = settings;
+const { port, forks, redisUrl, isGossamer, folder } = settings;
 const worker = Number(process.env.HOST_WORKER ?? 0);
+
+/** The storage that all workers of a stateful application share. */
+const filesAt = (prefix) => ({
+  read: (key) => fs.existsSync(`${prefix}-${key}`) && v8.deserialize(fs.readFileSync(`${prefix}-${key}`)),
+  write: (key, value) => fs.writeFileSync(`${prefix}-${key}`, v8.serialize(value)),
+  remove: (key) => fs.rmSync(`${prefix}-${key}`, { force: true }),
+});
 
 /** One run of one application. Its public methods are the commands of the control connection. */
 class Instance {
@@ -36,6 +45,7 @@ class Instance {
     if (!ruleNames) await listen();
     this.#subscriber = redis?.[1];
     this.#scope = new Scope(worker, Boolean(redis), (options) => this.#serve(options, path, redis));
+    this.#scope.names.files = filesAt(`${folder}${path}`);
     this.#scope.run(source);
     if (!ruleNames) return;
     const rules = Object.entries(this.#scope.names.rules).filter(([name]) => ruleNames.includes(name));

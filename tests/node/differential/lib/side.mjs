@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { poll, within } from '../../../clients/lib/poll.mjs';
 import { freePorts } from '../../../clients/lib/ports.mjs';
-import { program } from '../../../lib/launcher.mjs';
+import { program, temporaryFolder } from '../../../lib/launcher.mjs';
 import { slowness } from '../../../lib/wait.mjs';
 import { each, range } from '../../workers/application.mjs';
 import { NodeStage, register } from '../../workers/stage.mjs';
@@ -46,7 +46,7 @@ export class Side {
     this.port ??= await freePorts(1);
     const forks = workerCount > 1;
     const redisUrl = forks && !isGossamer ? await this.#stage.redis() : undefined;
-    const settings = { port: this.port, forks, isGossamer, redisUrl };
+    const settings = { port: this.port, forks, isGossamer, redisUrl, folder: temporaryFolder() };
     const options = { file: fileAt('host.cjs'), flags: this.#flags, name: this.variant };
     this.#app = await this.#stage.launchApp(settings, { GOSSAMER_BROADCASTS: 'cluster' }, options);
     this.workers = await each(range(workerCount), async (index) =>

@@ -60,6 +60,7 @@ const summaryOf = ({ edits, players, ...game }) => ({ ...game, players: [...play
 function gameOf(name, maker) {
   const key = String(keyOf(name));
   if (!games.has(key)) games.set(key, { key, maker, team: key + ' team', visitCount: 0, score: 0, pile: [], players: new Map() });
+  files.remove(key);
   games.get(key).visitCount++;
   return games.get(key);
 }`;
@@ -67,7 +68,8 @@ function gameOf(name, maker) {
 /** The steps of crossings.mjs call these actions, which stand for an application's timers and for its operator. */
 const actions = `const [owedAcks, riddles, newcomers] = [[], new Set(), new Set()];
 const allSockets = () => [...io._nsps.values()].flatMap((nsp) => [...nsp.sockets.values()]);
-let joinCount = 0, gate, isDeploying, isStopping;
+let joinCount = 0, gate, isDeploying, isStopping, isRestoreBroken;
+const hasGame = (key) => games.has(String(key)) && (gossamer()?.holds(key) ?? true);
 const passGate = (place) => gate?.place === place && new Promise((resolve) => gate.waiters.push(resolve));
 Object.assign(actions, {
   closeGate(place) { gate = { place, joinCount, waiters: [] }; },
@@ -77,7 +79,9 @@ Object.assign(actions, {
   remind() { for (const socket of newcomers) socket.emit('reminder'); newcomers.clear(); },
   sendOwedAcks() { for (const send of owedAcks.splice(0)) send(); },
   countRiddles: () => riddles.size,
-  hasGame: (key) => games.has(String(key)),
+  hasGame,
+  breakRestore(isBroken) { isRestoreBroken = isBroken; },
+  storeGames() { for (const key of [...games.keys()].filter(hasGame)) files.write(key, games.get(key)); games.clear(); },
   endGame(key) { if (games.delete(key)) gossamer()?.release(key); },
   beginDeploy() { isDeploying = true; return Object.fromEntries(allSockets().map(({ id, data }) => [id, data.key])); },
   handOver() { isStopping = true; return gossamer().handOver(); },
@@ -97,9 +101,9 @@ socket.on('quiz', (number, value, ack) => {
     seeIn('riddle ' + number, ...answer);
   });
 });
-socket.on('edit', task(async (edit, ack) => {
-  const game = games.get(socket.data.key);
-  await ${random.pick(['null', 'new Promise(setImmediate)', 'new Promise((resolve) => setTimeout(resolve, 2))'])};
+socket.on('edit', task(async ({ game: key, edit }, ack) => {
+  const game = games.get(key);
+  await ${random.pick(['null', 'new Promise(setImmediate)', ...[2, 30].map((ms) => `new Promise((end) => setTimeout(end, ${ms}))`)])};
   (game.edits ??= new Set()).add(edit);
   ack();
 }));`);
@@ -109,17 +113,21 @@ function rules(random) {
     `keyOf(${name})`, `keyOf(${name})`, `Promise.resolve(keyOf(${name}))`,
     `new Promise((resolve) => setTimeout(resolve, 2, keyOf(${name})))`,
   ]);
+  const maybeAsync = () => random.pick(['', 'async ']);
   return [
     `rules.request = (url) => ${result(`inPath(url.pathname) ?? url.searchParams.get('game')`)};`,
     `rules.connect = (namespace, auth) => ${result('inNamespace(namespace) ?? auth.game')};`,
-    `rules.event = (name, first) => name === 'join' && ++joinCount && ${result('first.game')};`,
+    `rules.event = (name, first) => (name === 'edit' || name === 'join' && ++joinCount) && ${result('first.game')};`,
     `rules.sent = (name, first) => name.startsWith('create') && first.code;`,
     `rules.response = (url, json) => url.pathname === '/games' && json.code;`,
     `rules.repeat = ['login'];`,
     `rules.keepData = true;`,
-    `rules.has = (key) => games.has(key);`,
-    `rules.save = ${random.pick(['', 'async '])}(key) => games.get(key) && { ...games.get(key), players: new Map() };`,
-    `rules.restore = ${random.pick(['', 'async '])}(key, game) => { games.set(key, game); };`,
+    `rules.numberKeys = ${random.chance(50)};`,
+    `const nameOf = (key) => (typeof key === (rules.numberKeys && key == 7 ? 'number' : 'string') ? String(key) : 'a wrong type');`,
+    `rules.has = (key) => games.has(nameOf(key));`,
+    `rules.load = ${maybeAsync()}(key) => { const game = files.read(key); if (game) games.set(nameOf(key), game); };`,
+    `rules.save = ${maybeAsync()}(key) => games.get(nameOf(key)) && { ...games.get(nameOf(key)), players: new Map() };`,
+    `rules.restore = ${maybeAsync()}(key, game) => { if (isRestoreBroken) throw new Error('broken'); games.set(nameOf(key), game); };`,
   ].map(fixed);
 }
 

@@ -73,42 +73,62 @@ async function rematch(run, { clients, game, nextGame }) {
 }
 
 /** Sends one edit after the other, and removes each from the list when it is acknowledged. */
-function sendEdits(socket, edits) {
-  if (edits.length > 0) socket.emit('edit', edits[0], () => edits.shift() && sendEdits(socket, edits));
+function sendEdits(socket, game, edits) {
+  if (edits.length > 0) socket.emit('edit', { game, edit: edits[0] }, () => edits.shift() && sendEdits(socket, game, edits));
+}
+
+/** With `failsFirst`, all other workers refuse the first attempt, after which the games must go on at their holder. */
+async function handOver(run, holder, failsFirst) {
+  for (const isBroken of failsFirst ? [true, false] : [false]) {
+    await act(run, 'breakRestore', isBroken);
+    const [{ handedOver, kept }] = await act(run, 'handOver', undefined, [holder]);
+    assert.deepEqual([handedOver > 0, kept > 0], [!isBroken, isBroken], `${handedOver} keys are handed over, and ${kept} kept`);
+  }
+}
+
+/** With `editsFirst`, a client sends its edits before its join, as the official client does with those that it has buffered. */
+async function returnToGame(run, { client, socket: { nsp }, key, edits }, editsFirst) {
+  async function repeatEdits(socket) {
+    sendEdits(socket, key, edits);
+    await until(() => edits.length === 0, 'the repeated edits');
+  }
+  if (editsFirst && nsp === '/') await repeatEdits(await run.freeSocketOf(client));
+  await run.enter({ client, entrance: nsp === '/' ? 'event' : 'namespace', game: key, messages: [], isInvited: true });
+  await repeatEdits(run.players.get(client).seats.get(nsp === '/' ? 'main' : 'side'));
 }
 
 /**
  * The holder of a game hands its keys over and restarts, while all players edit their games. It is open which other clients this
  * closes, so on both sides all of them then connect anew, return to their games, and repeat the edits that got no ack.
+ * With the way `load`, the holder writes its games to files instead.
  */
-async function handover(run, { game }) {
+async function handover(run, { game, way, editsFirst }) {
   const { side, players } = run;
+  const saves = side.isGossamer && way !== 'load';
   await run.request({ worker: 0, game, bodyBytes: 0 });
   const holder = side.workers[(await act(run, 'hasGame', game)).indexOf(true)];
   const keysByWorker = await act(run, 'beginDeploy');
   const keys = Object.assign({}, ...keysByWorker);
   const playingSocketsOf = (player) => [...player.seats.values()].filter(({ id }) => keys[id]);
   const seats = [...players].flatMap(([client, player]) => playingSocketsOf(player).map((socket) => ({
-    client, socket, key: keys[socket.id], mustClose: side.isGossamer && socket.id in keysByWorker[holder.index],
+    client, socket, key: keys[socket.id], mustClose: saves && socket.id in keysByWorker[holder.index],
     edits: Array.from({ length: editCount }, (_, index) => `${socket.label}.${index}`),
   })));
-  for (const { socket, edits } of seats) sendEdits(socket, edits);
-  if (side.isGossamer) {
-    const [{ handedOver, kept }] = await act(run, 'handOver', undefined, [holder]);
-    assert.ok(handedOver > 0 && kept === 0, `${handedOver} keys are handed over, and ${kept} are kept`);
-  }
+  const editsFrom = editsFirst ? editCount / 2 : editCount;
+  const offlineEdits = seats.map(({ edits }) => edits.splice(editsFrom));
+  for (const { socket, key, edits } of seats) sendEdits(socket, key, edits);
+  if (saves) await handOver(run, holder, way === 'second save');
   await until(() => seats.every(({ socket, edits, mustClose }) => socket.disconnected || (!mustClose && edits.length === 0)),
     'the close of the holder\'s players, and the edits of the others');
   await act(run, 'disconnectAll');
   await until(() => [...players.values()].every((player) => player.seats.size === 0), 'the disconnects');
   for (const player of players.values()) player.close();
   await run.finish(`the holder of ${game} hands over`, (track) => /^(game|exceptions)/.test(track));
+  if (side.isGossamer && !saves) await act(run, 'storeGames', undefined, [holder]);
   await run.restart(holder);
   await act(run, 'endDeploy');
-  for (const { client, socket: { nsp }, key, edits } of seats) {
-    await run.enter({ client, entrance: nsp === '/' ? 'event' : 'namespace', game: key, messages: [], isInvited: true });
-    sendEdits(players.get(client).seats.get(nsp === '/' ? 'main' : 'side'), edits);
-    await until(() => edits.length === 0, 'the repeated edits');
+  for (const [index, seat] of seats.entries()) {
+    await returnToGame(run, { ...seat, edits: [...seat.edits, ...offlineEdits[index]] }, editsFirst);
   }
   await act(run, 'noteEdits', [...new Set(Object.values(keys))]);
   await run.finish('all edits are acknowledged');

@@ -6,6 +6,8 @@ import { generateApplication, quickEvents, slowEvents } from './application.mjs'
 export const allRules = ['request', 'connect', 'event', 'sent', 'response', 'repeat'];
 /** An entrance is the place in which a socket names its game. */
 const entrances = ['event', 'query', 'namespace', 'auth'];
+/** How the games of a stopping worker reach another. */
+const ways = ['save', 'second save', 'load'];
 const names = ['ann', 'bob', 'cat', 'dan', 'eve'];
 const omittedKinds = process.env.WITHOUT_STEPS?.split(',') ?? [];
 const firstKeys = ['red', 'blue', 7];
@@ -19,10 +21,11 @@ function crossingsOf(random, { client, game, newKey, value, worker }) {
   });
   const quiz = () => (
     { kind: 'quiz', client: client(), games: random.several(1, 3, game), value: value(), isReversed: random.chance(50) });
+  const handover = (key) => ({ kind: 'handover', game: key, way: random.pick(ways), editsFirst: random.chance(50) });
   function deploy() {
-    if (random.chance(40)) return [{ kind: 'handover', game: random.pick(firstKeys) }];
+    if (random.chance(40)) return [handover(random.pick(firstKeys))];
     const [clients, nextGame] = [random.shuffled(names).slice(2), newKey('next')];
-    return [{ kind: 'rematch', clients, game: `short${++gameCount}`, nextGame }, { kind: 'handover', game: nextGame }];
+    return [{ kind: 'rematch', clients, game: `short${++gameCount}`, nextGame }, handover(nextGame)];
   }
   return { kick, quiz, deploy };
 }
@@ -85,5 +88,6 @@ export function generate(seed) {
     .filter(({ kind }) => !omittedKinds.includes(kind));
   // Either rule carries a login through a move.
   const ruleNames = allRules.map((name) => (name === 'repeat' && seed % 2 === 0 ? 'keepData' : name));
-  return { clients, nodes, steps, ruleNames: [...ruleNames, 'has', 'save', 'restore'] };
+  if (steps.some(({ way }) => way === 'load')) ruleNames.push('load');
+  return { clients, nodes, steps, ruleNames: [...ruleNames, 'numberKeys', 'has', 'save', 'restore'] };
 }
