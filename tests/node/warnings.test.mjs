@@ -59,7 +59,8 @@ it('lists exactly the codes of the source in the manual', () => {
   const source = sourcesIn(packageFolder).join('\n');
   const manual = fs.readFileSync(fileAt('../../docs/reference/warnings.md'), 'utf8');
   const section = manual.split('## Codes of warnings and errors')[1].split('\n## ')[0];
-  const codes = matchesIn(source, /'(?<=(?:\b(?:warn|warnOnce|limitWarnings|withCode|refuseSetting)\(|refusalCodes = .*)')([a-z_]+)'/g);
+  const codes =
+    matchesIn(source, /'(?<=(?:\b(?:warn|warnOnce|limitWarnings|withCode|refuseSetting)\(|refusalCodes = .*)')([a-z_]+)'/g);
   assert.deepEqual(matchesIn(section, /^\| `(\w+)` \|/gm), codes);
   assert.deepEqual(matchesIn(source, /(throw new \w*Error\(.socket\.io-gossamer.*)/g), []);
 });

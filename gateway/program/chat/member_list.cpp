@@ -1,8 +1,9 @@
 // Chooses the members that a visitor sees.
 #include "member_list.hpp"
 
-#include <algorithm>
 #include <boost/describe/class.hpp>
+
+#include <algorithm>
 #include <chrono>
 #include <gossamer/cluster.hpp>
 #include <string>

@@ -182,8 +182,11 @@ int guard_signal(const arguments& input) {
     if (guard.has_timer) ::syscall(SYS_timer_settime, guard.timer, 0, &never, nullptr);
     return 0;
   }
-  if (is_guarded && guard.is_running()) guard.restart();
-  if (is_guarded) return 0;
+  if (is_guarded) {
+    guard.seconds = input.integer(1);
+    if (guard.is_running()) guard.restart();
+    return 0;
+  }
   if ((action.sa_flags & SA_SIGINFO) != 0 || action.sa_handler == SIG_DFL ||
       action.sa_handler == SIG_IGN)
     return -EINVAL;  // The event loop does not handle the signal.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../lib/wait.mjs';
 import { fileAt, polling } from '../cluster/lib.mjs';
-import { atGate, disconnected, keyAt, newKey, sharing } from './lib.mjs';
+import { atGate, keyAt, newKey, sharing } from './lib.mjs';
 
 /** Makes the next call of a method of the package throw, and returns the message. A place reads `FILE CLASS.METHOD`. */
 async function plantFault(worker, place) {

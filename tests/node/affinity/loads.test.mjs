@@ -23,14 +23,15 @@ function storedKey(...moves) {
 const loadCount = async (arena, key) => (await arena.history(key)).filter(([, kind]) => kind === 'load').length;
 const movesAt = async (arena, front, key) => JSON.parse((await arena.request(front, `/moves?game=${key}`)).body);
 
-/** The loads of this key wait for its gate at all workers. They fail while the worker has `hooks.isBroken`. */
-const controlLoads = (arena, key, isBroken = false) => each(arena.workers, (worker) => worker.run(({ hooks, gate }, slowKey, isBroken) => {
-  hooks.isBroken = isBroken;
-  hooks.load = async (key) => {
-    if (key === slowKey) await gate(key).opened;
-    if (hooks.isBroken) throw new Error('the database is away');
-  };
-}, key, isBroken));
+/** The loads of this key wait for its gate at all workers. With `isBroken`, all loads fail. */
+function controlLoads(arena, key, isBroken = false) {
+  return each(arena.workers, (worker) => worker.run(({ hooks, gate }, slowKey, isBroken) => {
+    hooks.load = async (key) => {
+      if (key === slowKey) await gate(key).opened;
+      if (isBroken) throw new Error('the database is away');
+    };
+  }, key, isBroken));
+}
 
 const layouts = [['in a lone process', { count: 1, hasHosts: true }],
   ...costlyLayouts.map(([place, layout]) => [place, { ...layout, count: 2 }])];
@@ -43,8 +44,8 @@ for (const [place, layout] of layouts) {
       const key = storedKey('stored');
       await controlLoads(arena, key);
       const [mover, bystander] = await each([front, other], (worker) => arena.connect(worker));
-      const counts = Promise.all([mover.ask('play', key, 'event'),
-        ...['query', 'auth'].map(async (part) => (await arena.connect(other, { [part]: { game: key } })).ask('play', key, part))]);
+      const playBy = async (part) => (await arena.connect(other, { [part]: { game: key } })).ask('play', key, part);
+      const counts = Promise.all([mover.ask('play', key, 'event'), playBy('query'), playBy('auth')]);
       const moves = movesAt(arena, other, key);
       await waitFor(() => loadCount(arena, key), 'the load');
       assert.equal(await bystander.ask('play', storedKey('other'), 'move'), 2);
@@ -101,7 +102,7 @@ for (const [place, layout] of costlyLayouts) {
       assert.deepEqual(await movesAt(arena, front, key), ['stored']);
     }));
 
-    it('a load that ends after its timeout closes the clients of its key', alone({ ...settings, count: 1 }, async (arena, worker) => {
+    it('a load that ends too late closes its key\'s clients', alone({ ...settings, count: 1 }, async (arena, worker) => {
       const key = storedKey('stored');
       await Promise.all([controlLoads(arena, key), recordWarnings(worker)]);
       assert.equal((await arena.request(worker, `/moves?game=${key}`)).status, 503);

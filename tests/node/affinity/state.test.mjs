@@ -96,7 +96,7 @@ for (const [place, layout] of costlyLayouts) {
     }
 
     it('a key that is made just after a claim is not confirmed', shared(async (arena, front, holder) => {
-      for (const _ of range(30)) {
+      for (let round = 0; round < 30; round++) {
         const [key, client] = [newKey(), await arena.connect(front)];
         await claim(holder, key);
         const [{ status }] = await Promise.all([arena.request(front, `/new?code=${key}`).catch(() => ({})),

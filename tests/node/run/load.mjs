@@ -64,7 +64,7 @@ export class Load {
     assert.match(await answer, /the end$/);
   }
 
-  /** Each style of handler meets each transport, in a client with one short question after the other, and in one with overlaps. */
+  /** Each style of handler meets each transport, in a client with consecutive questions, and in one whose questions overlap. */
   async start(url, { handlerMs, streamMs, uploadMs }) {
     for (const transports of transportLists) {
       for (const style of ['async', 'promise', 'callback']) {

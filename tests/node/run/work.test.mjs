@@ -69,7 +69,7 @@ describe('a reload', { concurrency: 3 }, () => {
     const site = await new Site(t).run(oneWorker);
     (await site.connect()).emit('unheard', () => {});
     assert.match(await site.reload('--drain', '1h'), /^0 /);
-    await site.app.says('the old workers have ended');
+    await site.app.says(/stopped waiting for 1 ack[^]*the old workers have ended/);
     assert.doesNotMatch(site.app.log, /it cuts/);
   });
 });
@@ -105,6 +105,45 @@ describe('SIGTERM', { concurrency: 2 }, () => {
     await waitFor(() => !leaver.app.signal('SIGTERM') && leaver.app.exit, 'the end after a second signal');
     assert.match(leaver.app.log, /and 1 HTTP request/);
     assert.doesNotMatch(leaver.app.output, /a handler/);
+  });
+
+  it('waits for a promise of a library that shows its state', async (t) => {
+    const site = await new Site(t, { 'app.cjs': source(1, `io.on('connection', (socket) => socket.on('write', () => {
+      let isPending = !console.log('begun');
+      setTimeout(() => { isPending = Boolean(console.log('written')); }, 2000);
+      return { then() { throw new Error('then'); }, isPending: () => isPending };
+    }));`) }).run(['--drain=1h', ...oneWorker]);
+    (await site.connect()).emit('write');
+    await site.app.says('begun');
+    assert.equal((await site.app.end()).code, 0);
+    assert.match(site.app.output, /written/);
+  });
+
+  it('to the group gives a blocking handler the time of --drain', async (t) => {
+    const site = await new Site(t).run(['--drain=1h', ...oneWorker], { detached: true });
+    const answer = ask(await site.connect(), `require('node:fs').writeSync(1, 'begun\\n');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8000)`);
+    await site.app.says('begun');
+    process.kill(-site.app.pid, 'SIGTERM');
+    assert.equal(await answer, 'timed-out');
+  });
+
+  it('to one worker replaces it before its work has ended', async (t) => {
+    const site = await new Site(t).run(['--drain=1h', ...oneWorker]);
+    const socket = await beginEndlessHandler(site);
+    process.kill(site.workers[0], 'SIGTERM');
+    await site.app.says(/no longer listens, and is replaced[^]*listening/);
+    assert.equal(await ask(socket, 'process.pid'), site.workers[0]);
+    process.kill(site.workers[0], 'SIGKILL');
+  });
+
+  it('lets no timer run once the keys are free', async (t) => {
+    const site = await new Site(t, {}, rules).run(oneWorker);
+    await ask(await site.connect({ game: 'chess' }), `const { readFileSync, writeSync } = require('node:fs');
+      const hasChild = () => readFileSync('/proc/self/task/' + process.pid + '/children', 'utf8') !== '';
+      void setInterval(() => hasChild() || writeSync(1, 'a late write'), 1)`);
+    assert.equal((await site.app.end()).code, 0);
+    assert.doesNotMatch(site.app.output, /a late write/);
   });
 
   it('cuts a stream after 5 s, also beside the listener of signal-exit', async (t) => {

@@ -46,7 +46,7 @@ class SharedListeners {
   #responses = new Map();
   /** @type {Set<import('node:http2').Http2Session>} */
   #sessions = new Set();
-  #hasLeft = false;
+  hasLeft = false;
 
   /** Call it before the first server listens. */
   watch() {
@@ -63,7 +63,7 @@ class SharedListeners {
   #addServer(server) {
     const onSession = (/** @type {import('node:http2').Http2Session} */ session) => {
       this.#sessions.add(session.once('close', () => this.#sessions.delete(session)));
-      if (this.#hasLeft) session.once('stream', () => session.close());
+      if (this.hasLeft) session.once('stream', () => session.close());
     };
     this.#servers.add(server.on('session', onSession));
     server.once('close', () => this.#servers.delete(server.off('session', onSession)));
@@ -74,12 +74,12 @@ class SharedListeners {
     if (!this.#servers.has(server) || !(socket instanceof net.Socket)) return;
     if (!this.#responses.has(socket)) socket.once('close', () => this.#responses.delete(socket));
     this.#responses.set(socket, response);
-    if (this.#hasLeft) endKeepAlive(response);
+    if (this.hasLeft) endKeepAlive(response);
   }
 
   /** Stops accepting. Each HTTP connection ends with its next response. */
   leave() {
-    this.#hasLeft = true;
+    this.hasLeft = true;
     this.#servers.forEach(stopAccepting);
     this.#responses.forEach(endKeepAlive);
     for (const session of this.#sessions) session.close();

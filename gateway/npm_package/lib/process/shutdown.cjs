@@ -9,7 +9,9 @@ const { constants } = require('node:os');
 const { setImmediate, setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
 const { isUnderRun, isWorker } = require('./groups.cjs');
-const { afterHandovers, onStopSignal, ownKey, reportLosses, runningChildren } = require('./stop.cjs');
+const {
+  afterHandovers, onStopSignal, ownKey, reportLosses, runningChildren, servingIntegrations, stopState,
+} = require('./stop.cjs');
 const { awaitsChild, needsListener } = require('./stop_state.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { findAddon } = require('../child/program.cjs');
@@ -102,9 +104,12 @@ function guard(signal, seconds) {
   if (isMainThread) findAddon()?.guard(constants.signals[signal], seconds);
 }
 
+/** @param {NodeJS.Signals} signal Work that blocks the event loop gets the time of a stop too. */
+const guardSeconds = (signal) => Math.ceil(Math.max(stuckMs, (signal === 'SIGTERM' && stopState.plan?.stopMs) || 0) / 1000);
+
 /** A signal waits for the end of the turn, so a worker with a backlog needs more time. */
 function renewGuards() {
-  for (const signal of guardedSignals) guard(signal, stuckMs / 1000);
+  for (const signal of guardedSignals) guard(signal, guardSeconds(signal));
 }
 
 /**
@@ -128,13 +133,15 @@ function onSignal(signal) {
     signalContext.enterWith(true);
     return finishIfRaisedAgain(signal);
   }
-  finish();
+  // The children free the keys of affinity, so no code of the application may run after `finish`.
   const end = () => {
-    process.kill(process.pid, signal);
+    finish();
+    process.off(signal, onSignal).kill(process.pid, signal);
     process.exit(128 + constants.signals[signal]); // The first process of a container survives its own signals.
   };
-  if (isWorker) returnConnections().then(end);
-  else end();
+  if (!isWorker) return end();
+  for (const { lifetime } of servingIntegrations()) lifetime.stopAccepting();
+  returnConnections().then(end);
 }
 
 /**
@@ -158,7 +165,7 @@ function updateListeners() {
     const isFirst = listeners.slice(0, ownCount < 0 ? undefined : ownCount).includes(onSignal);
     if (!mustFinish || !isFirst) process.off(signal, onSignal);
     if (mustFinish && !isFirst) process.prependOnceListener(signal, onSignal);
-    if (mustFinish || listeners.includes(onSignal)) guard(signal, mustFinish && ownCount < 0 ? stuckMs / 1000 : 0);
+    if (mustFinish || listeners.includes(onSignal)) guard(signal, mustFinish && ownCount < 0 ? guardSeconds(signal) : 0);
   }
 }
 

@@ -2,6 +2,7 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate, setTimeout } = require('node:timers');
+const { owedAckMs } = require('../base/timeouts.cjs');
 const { counted, flushWarnings, warn } = require('../base/warnings.cjs');
 const { SharedListeners } = require('./listeners.cjs');
 const { StopState } = require('./stop_state.cjs');
@@ -89,7 +90,11 @@ function startDrains(hasRules) {
 
 /** @param {boolean} endsWork is false if only earlier losses are reported */
 function reportLosses(endsWork) {
-  const { skippedCount, cutCount } = takeLosses();
+  const { skippedCount, cutCount, abandonedCount } = takeLosses();
+  if (abandonedCount > 0) {
+    warn('acks_abandoned', `this worker has stopped waiting for ${counted(abandonedCount, 'ack')} after ${owedAckMs / 1000} s. `
+      + 'If a handler needs longer, let it return a promise');
+  }
   if (skippedCount > 0) {
     warn('events_skipped', `this worker has not run ${counted(skippedCount, 'event')} of clients that never paused, `
       + 'so that it could close them without cutting a handler');

@@ -23,10 +23,18 @@ const now = () => performance.now();
 const activeWork = new Set();
 /** @type {NodeJS.Timeout | undefined} */
 let sweeper;
-let [skippedCount, cutCount] = [0, 0];
+let [skippedCount, cutCount, abandonedCount] = [0, 0, 0];
 
-/** @param {Promise<unknown>} promise Node has no other way to read this without marking a rejection as handled. */
-const isPending = (promise) => /^[^{]*\{\s*<pending>/.test(inspect(promise, briefly));
+/** @param {any} promise Node has no other way to read a native one without marking a rejection as handled. */
+const isPending = (promise) =>
+  (isPromise(promise) ? /^[^{]*\{\s*<pending>/.test(inspect(promise, briefly)) : promise.isPending());
+
+/**
+ * The promises of Bluebird and Q show their state. A call of `then` on another object could start a query.
+ * @type {(result: any) => result is Promise<unknown>}
+ */
+const isWatchable = (result) =>
+  isPromise(result) || (typeof result?.isPending === 'function' && typeof result.then === 'function');
 
 class Work extends ClientWork {
   /** @type {(() => void) | undefined} closes a dismissed client */
@@ -63,7 +71,10 @@ class Work extends ClientWork {
       if (!promise || !isPending(promise)) this.finish(task);
       else if (promise === reference) this.#promises.set(task, new WeakRef(promise));
     }
-    for (const task of this.expired(now())) this.finish(task);
+    for (const task of this.expired(now())) {
+      if (this.dismissal && this.#promises.size === 0) abandonedCount++;
+      this.finish(task);
+    }
   }
 }
 
@@ -103,7 +114,7 @@ const workHooks = {
     return () => work.finish(task);
   },
   noteResult(session, handler, result) {
-    if (!isPromise(result)) return;
+    if (!isWatchable(result)) return;
     const work = workOf(session);
     const task = work.start(result);
     // Only the promise of an async function is known to have no other observer, which could handle its rejection.
@@ -132,10 +143,10 @@ function noteCut({ work }) {
 
 const countBusyClients = () => [...activeWork].filter(({ tasks }) => tasks.size > 0).length;
 
-/** Returns how many events were left out, and how many clients were closed with work, since the last call. */
+/** Counts, since the last call, the events that were left out, the clients that were closed with work, and the abandoned acks. */
 function takeLosses() {
-  const losses = { skippedCount, cutCount };
-  skippedCount = cutCount = 0;
+  const losses = { skippedCount, cutCount, abandonedCount };
+  skippedCount = cutCount = abandonedCount = 0;
   return losses;
 }
 

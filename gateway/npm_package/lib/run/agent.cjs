@@ -50,7 +50,7 @@ function reportRegularly(addon) {
     return;
   }
   // `worker.disconnect()` closes the ports, and then waits for all connections. Those of Socket.IO never end by themselves.
-  if (process.connected && cluster.worker?.exitedAfterDisconnect && stopState.phase === 'serving' && !isSignalled) {
+  if (cluster.worker?.exitedAfterDisconnect && stopState.phase === 'serving' && !isSignalled) {
     retireAndStop({ defaultDrainMs: 0, spreadMs });
   }
   addon?.endAfterParent?.(orphanSeconds); // Linux forgets this whenever the process changes its user.
@@ -70,6 +70,12 @@ function stop(signal) {
 /** @param {import('../process/stop_state.cjs').Order} order */
 const retireAndStop = (order) => retire(order).then(() => stop('SIGTERM'));
 
+/** @param {import('../process/stop_state.cjs').StopState['plan']} plan */
+function follow(plan) {
+  stopState.plan = plan;
+  updateListeners();
+}
+
 /** A listener of SIGINT would change what that signal does, so this watches the events that reach the application. */
 function watchSignals() {
   wrap(process, 'emit', (_, emit, args) => {
@@ -81,10 +87,9 @@ function watchSignals() {
   });
   // These are meant for the primary, even if the whole group gets them.
   for (const signal of ['SIGHUP', 'SIGUSR2']) process.on(signal, () => {});
-  stopState.plan = { stopMs, ignoresListener: false };
   delayStops();
   watchProcess();
-  updateListeners();
+  follow({ stopMs, ignoresListener: false });
 }
 
 function watchQueries() {
@@ -121,7 +126,7 @@ if (isMainThread && cluster.isWorker) {
   watchPorts(report);
   watchErrors();
   receive(process, (message) => {
-    if (message.type === 'plan') stopState.plan = message.plan;
+    if (message.type === 'plan') follow(message.plan);
     if (message.type === 'stop') stop(message.signal);
     if (message.type === 'retire') retireAndStop(message);
   });

@@ -31,4 +31,14 @@ function serverLossOf(oldStatuses, statuses) {
   return countOf(statuses) < countOf(oldStatuses) ? unservedText(statuses) : '';
 }
 
-module.exports = { addressLossOf, serverLossOf, unservedText };
+/**
+ * Some applications create their server at the first request. So only those count that each old worker had at its start.
+ * @type {(firstStatuses: Status[], statuses: Status[]) => string}
+ */
+function startedServerLossOf(firstStatuses, statuses) {
+  const oldCount = firstStatuses.length && Math.min(...firstStatuses.map(({ servers = 0 }) => servers));
+  const isLost = statuses.some(({ servers = 0 }) => servers < oldCount) && !unservedIn(statuses);
+  return isLost ? 'the new workers lack a Socket.IO server that the old ones had' : '';
+}
+
+module.exports = { addressLossOf, serverLossOf, startedServerLossOf, unservedText };

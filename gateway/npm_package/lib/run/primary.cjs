@@ -153,7 +153,9 @@ class Primary {
   #settingsFor(generation) {
     const { script, flags, args } = this.#options;
     const location = this.#locations.get(generation) ?? locate(this.#folder, script);
-    for (const other of this.#locations.keys()) if (other !== this.#supervisor.generation) this.#locations.delete(other);
+    for (const other of this.#locations.keys()) {
+      if (other < generation && other !== this.#supervisor.generation) this.#locations.delete(other);
+    }
     this.#locations.set(generation, location);
     // On Linux, the preload throws without the program.
     const preloads = ['lib/run/agent.cjs', ...(this.#obstacle && process.platform === 'linux' ? [] : ['register.cjs'])];
@@ -186,7 +188,7 @@ class Primary {
       const worker = cluster.fork(env).on('error', ({ message }) => worker.pid || onEnd(message)).process;
       if (!worker.pid) return;
       this.#processes.set(id, worker.once('exit', (code, signal) => onEnd(signal ?? `code ${code}`)));
-      closeUnansweredConnections(worker);
+      closeUnansweredConnections(worker.once('disconnect', () => this.#supervisor.onDisconnect(id)));
       this.#sendPlan(worker, false);
       worker.on('message', (message) => (message === 'ready' ? this.#supervisor.onReady(id) : this.#noteClusterAdapter(message)));
       this.#supervisor.onStatus(id, { hasDebugger: this.#options.flags.some((flag) => /^--inspect-(brk|wait)/.test(flag)) });

@@ -38,7 +38,8 @@ function unservedAddresses() {
 function statusOf(isSignalled) {
   const { servers: serverCount, isReady, keys, clients } = servingState();
   const ports = listeningServers().length;
-  const hasLostPort = (hasListened && ports === 0) || servingIntegrations().some(({ lifetime }) => lifetime.hasLostPort);
+  const hasLostPort = (hasListened && ports === 0) || listeners.hasLeft
+    || servingIntegrations().some(({ lifetime }) => lifetime.hasLostPort);
   return {
     isReady: ports > 0 && !hasLostPort && (isReady || !serverCount), isSignalled, hasCalledListen, hasLostPort,
     hasDebugger: process.features.inspector && require('node:inspector').url() !== undefined,

@@ -5,7 +5,7 @@
 const {
   busyClientMs, hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, trialMs,
 } = require('../base/timeouts.cjs');
-const { addressLossOf, serverLossOf } = require('./losses.cjs');
+const { addressLossOf, serverLossOf, startedServerLossOf } = require('./losses.cjs');
 
 /**
  * @typedef {import('./messages.cjs').Status} Status
@@ -54,6 +54,8 @@ class Supervisor {
   workers = new Map();
   /** The generation that serves, or 0 before the first one does. */
   generation = 0;
+  /** @type {Status[]} what the workers of that generation had when their start succeeded */
+  #firstStatuses = [];
   /** @type {Start | undefined} */
   #start;
   /** @type {Request | undefined} One reload can wait, and further ones are refused. */
@@ -130,6 +132,11 @@ class Supervisor {
     if (worker) worker.hasSentReady = true;
   }
 
+  /** @param {number} id has closed its channel, and so gets no more connections */
+  onDisconnect(id) {
+    this.onStatus(id, { ...this.workers.get(id)?.status, isReady: false, hasLostPort: true });
+  }
+
   /** @type {(id: number, cause: string, output?: string) => void} */
   onExit(id, cause, output) {
     const worker = this.workers.get(id);
@@ -162,16 +169,16 @@ class Supervisor {
     for (const worker of this.workers.values()) this.#killIfOverdue(worker);
     for (const worker of this.workersIn('serving')) this.#replaceIfPortless(worker);
     if (this.#start) this.#finishStart(this.#start);
-    if (!this.#start && this.#nextRequest) this.#tryReload(this.#nextRequest);
+    else if (this.#nextRequest) this.#tryReload(this.#nextRequest); // The caller first describes the workers that have started.
     if (this.#start) this.#continueStart(this.#start);
-    else if (!this.#stop) this.#restart();
+    if (!this.#stop) this.#restart();
     if (this.#stop && this.workers.size === 0) this.#effects.push({ type: 'exit', code: this.#stop.code });
     return this.#effects.splice(0);
   }
 
   /** With `stopsFirst`, a replacement waits for the end of each worker that it could get in the way of. */
   #restart() {
-    if (this.#options.stopsFirst && this.workersIn('retiring', 'stopping').length > 0) return;
+    if (this.#options.stopsFirst && (this.#start || this.workersIn('retiring', 'stopping').length > 0)) return;
     for (const { at, slot, crashCount } of this.#restarts) if (at <= this.#now) this.#fork(this.generation, slot, crashCount);
     this.#restarts = this.#restarts.filter(({ at }) => at > this.#now);
   }
@@ -253,7 +260,8 @@ class Supervisor {
 
   /** @param {Request} request */
   #beginStart(request) {
-    const oldStatuses = this.workersIn('serving').map(({ status }) => status).filter(({ isReady }) => isReady);
+    const statuses = this.workersIn('serving').map(({ status }) => status).filter(({ isReady }) => isReady);
+    const oldStatuses = statuses.length > 0 ? statuses : this.#firstStatuses;
     this.#start = { generation: ++this.#lastGeneration, request, forkedCount: 0, oldStatuses };
     if (!this.#options.stopsFirst || this.generation === 0) return;
     this.#effects.push({ type: 'holdPorts' });
@@ -282,11 +290,12 @@ class Supervisor {
     const workers = this.#workersOf(generation);
     if (workers.filter(({ state }) => state === 'serving').length < this.#workerCount) return;
     const statuses = workers.map(({ status }) => status);
-    const addressLoss = addressLossOf(oldStatuses, statuses);
-    if (addressLoss && workers.some(({ since }) => this.#now - since < missingPortMs - trialMs)) return;
-    const loss = request.isForced ? '' : addressLoss || serverLossOf(oldStatuses, statuses);
+    const omission = addressLossOf(oldStatuses, statuses) || startedServerLossOf(this.#firstStatuses, statuses);
+    if (omission && workers.some(({ since }) => this.#now - since < missingPortMs - trialMs)) return;
+    const loss = request.isForced ? '' : omission || serverLossOf(oldStatuses, statuses);
     if (loss && !this.#options.stopsFirst) return this.#failStart(start, loss, undefined, ' If you mean that, add --force.');
     this.generation = generation;
+    this.#firstStatuses = statuses;
     this.#start = undefined;
     this.#restarts = [];
     for (const worker of this.workers.values()) {

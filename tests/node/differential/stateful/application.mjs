@@ -47,6 +47,7 @@ const kick = '[...game.players.values()].find((peer) => peer !== socket)?.discon
 
 const lines = (text) => fixed(statement(...text.split('\n')));
 const fixedBlock = (...parts) => fixed(block(...parts));
+const delayOf = (ms) => `new Promise((resolve) => setTimeout(resolve, ${ms}))`;
 const some = (random, least, most, choices) => random.several(least, most, () => statement(random.pick(choices)));
 
 const prelude = `const io = serve({});
@@ -68,7 +69,7 @@ function gameOf(name, maker) {
 /** The steps of crossings.mjs call these actions, which stand for an application's timers and for its operator. */
 const actions = `const [owedAcks, riddles, newcomers] = [[], new Set(), new Set()];
 const allSockets = () => [...io._nsps.values()].flatMap((nsp) => [...nsp.sockets.values()]);
-let joinCount = 0, gate, isDeploying, isStopping, isRestoreBroken;
+let joinCount = 0, gate, isDeploying, isStopping, isBroken;
 const hasGame = (key) => games.has(String(key)) && (gossamer()?.holds(key) ?? true);
 const passGate = (place) => gate?.place === place && new Promise((resolve) => gate.waiters.push(resolve));
 Object.assign(actions, {
@@ -80,7 +81,7 @@ Object.assign(actions, {
   sendOwedAcks() { for (const send of owedAcks.splice(0)) send(); },
   countRiddles: () => riddles.size,
   hasGame,
-  breakRestore(isBroken) { isRestoreBroken = isBroken; },
+  breakRestore(value) { isBroken = value; },
   storeGames() { for (const key of [...games.keys()].filter(hasGame)) files.write(key, games.get(key)); games.clear(); },
   endGame(key) { if (games.delete(key)) gossamer()?.release(key); },
   beginDeploy() { isDeploying = true; return Object.fromEntries(allSockets().map(({ id, data }) => [id, data.key])); },
@@ -103,7 +104,7 @@ socket.on('quiz', (number, value, ack) => {
 });
 socket.on('edit', task(async ({ game: key, edit }, ack) => {
   const game = games.get(key);
-  await ${random.pick(['null', 'new Promise(setImmediate)', ...[2, 30].map((ms) => `new Promise((end) => setTimeout(end, ${ms}))`)])};
+  await ${random.pick(['null', 'new Promise(setImmediate)', ...[2, 30].map(delayOf)])};
   (game.edits ??= new Set()).add(edit);
   ack();
 }));`);
@@ -123,11 +124,11 @@ function rules(random) {
     `rules.repeat = ['login'];`,
     `rules.keepData = true;`,
     `rules.numberKeys = ${random.chance(50)};`,
-    `const nameOf = (key) => (typeof key === (rules.numberKeys && key == 7 ? 'number' : 'string') ? String(key) : 'a wrong type');`,
+    `const nameOf = (key) => (typeof key === (rules.numberKeys && key == 7 ? 'number' : 'string') ? String(key) : 'wrong');`,
     `rules.has = (key) => games.has(nameOf(key));`,
     `rules.load = ${maybeAsync()}(key) => { const game = files.read(key); if (game) games.set(nameOf(key), game); };`,
     `rules.save = ${maybeAsync()}(key) => games.get(nameOf(key)) && { ...games.get(nameOf(key)), players: new Map() };`,
-    `rules.restore = ${maybeAsync()}(key, game) => { if (isRestoreBroken) throw new Error('broken'); games.set(nameOf(key), game); };`,
+    `rules.restore = ${maybeAsync()}(key, game) => { if (isBroken) throw new Error('broken'); games.set(nameOf(key), game); };`,
   ].map(fixed);
 }
 
