@@ -30,7 +30,7 @@ cat > package/package.json << END
   "main": "gossamer.mjs",
   "types": "gossamer.d.mts",
   "exports": {
-    ".": {"types": "../../gateway/client_module/gossamer.d.mts", "default": "../../gateway/client_module/gossamer.mjs"},
+    ".": {"types": "./gossamer.d.mts", "default": "./gossamer.mjs"},
     "./package.json": "./package.json"
   },
   "peerDependencies": {"socket.io-client": "^4.8.0"}
