@@ -107,6 +107,16 @@ for (const [place, layout] of costlyLayouts) {
       }
     }));
 
+    it('a key is not confirmed because its child ends during the vote', alone(pair, async (arena, front, holder) => {
+      const [code, child] = [await keyAt(holder, ['live']), front.child()];
+      process.kill(child, 'SIGSTOP');
+      const refusal = assert.rejects(arena.request(front, `/new?code=${code}`), /aborted/);
+      await waitFor(async () => (await keysOf(front)).includes(code), 'the vote');
+      process.kill(child, 'SIGKILL');
+      await refusal;
+      assert.equal(await holds(holder, code), true);
+    }));
+
     for (const [firstIndex, secondIndex] of [[0, 1], [1, 0], [1, 1]]) {
       it(`a second CONNECT before the admission reaches its holder: workers ${firstIndex}, ${secondIndex}`,
         shared(async (arena, ...workers) => {

@@ -42,6 +42,20 @@ class KeySearch {
   }
 
   /**
+   * Asks all workers about a key that this one holds. If the child ends meanwhile, the next one asks again.
+   * @type {(key: string, claimant: Claimant) => Promise<Location | undefined>} nothing if no child runs any more
+   */
+  async confirm(key, claimant) {
+    for (const deadline = performance.now() + keySearchMs; performance.now() < deadline; await delay(1)) {
+      if (this.#workers.missesPeers) await this.#workers.awaitPeers();
+      if (!this.#workers.child) return undefined;
+      const location = await this.askChild(key, claimant, lookupModes.confirm);
+      if (location) return location;
+    }
+    return { result: lookupResults.unavailable, worker: '' };
+  }
+
+  /**
    * Finds a key's holder, and gives the key one if it has none. Yields this worker's entry, or another worker's id. That worker
    * may have given the key up meanwhile, and the caller then asks for the next holder. Throws a `Refusal` in the end.
    * @param {string} key

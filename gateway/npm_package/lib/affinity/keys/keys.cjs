@@ -237,9 +237,10 @@ class Keys {
 
   /** @type {(entry: HeldKey, claimant: Claimant) => Promise<Refusal | undefined>} */
   async #vote(entry, claimant) {
-    const [verdict, confirmation] = await Promise.all([lookupModes.make, lookupModes.confirm]
-      .map((mode) => this.#search.askChild(entry.key, claimant, mode)));
-    const location = verdict?.result === lookupResults.held ? confirmation : verdict;
+    const [verdict, confirmation] = await Promise.all([
+      this.#search.askChild(entry.key, claimant, lookupModes.make), this.#search.confirm(entry.key, claimant),
+    ]);
+    const location = !verdict || verdict.result === lookupResults.held ? confirmation : verdict;
     const hasHolder = location?.result === lookupResults.held;
     entry.vote = undefined;
     if (!location || (hasHolder && location.worker === this.#workers.ownId)) return void this.#step(entry, { kind: 'win' });
@@ -357,7 +358,7 @@ class Keys {
 
   /** @type {(key: string) => Promise<boolean>} resolves when all workers know that this one uses the key, or another has it */
   async confirm(key) {
-    const location = await this.#search.askChild(key, claimantOf(), lookupModes.confirm);
+    const location = await this.#search.confirm(key, claimantOf());
     const isUnavailable = location?.result === lookupResults.unavailable && this.held.has(key);
     if (isUnavailable) throw this.noteRefusal(new Refusal('unavailable'), key);
     const isLost = location !== undefined && location.worker !== this.#workers.ownId;
