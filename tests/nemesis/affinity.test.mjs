@@ -45,6 +45,9 @@ const goesOnToOtherKey = (fields) => all(cut, conflict, takesKey('n2.1', 13_000)
   rivalWatcher({ id: 0, key: 'b', game: 'other', ...fields }));
 const failsAtClose = (error) => all(goesOnToOtherKey({ to: 21_000, reason: 'transport close' }),
   fails(20_990, { key: 'b', boot: 'n2.1', seat: 0, error }));
+const confirms = (worker, at) => add('creations', { code: 'made', worker, sentAt: at, answeredAt: at + 10 });
+const madeTwice = all(confirms('n0.1', 12_900), confirms('n2.1', 13_200));
+const stored = (history) => { history.storesGames = true; };
 const unplugged = all(crash, change('boots', 0, { unplugged: true }));
 
 declareCases(flawless, {
@@ -65,6 +68,10 @@ declareCases(flawless, {
   'a failure across a cut': [cut, fails(6000, { boot: 'n2.1' })],
   'a new key that fails in a partition': [cut, fails(9000, { key: 'b', boot: 'n2.1' })],
   'a new key that fails as a worker dies': [ends(3, 13_000, true), fails(12_995, { key: 'b' })],
+  'a key that one of two creators gets': [confirms('n0.1', 6000), confirms(undefined, 6000)],
+  'a key that both sides of a cut make': [cut, madeTwice],
+  'a key that is made again after a crash': [crash, beginsAnew, madeTwice],
+  'a stored game that outlives its killed worker': [stored, crash, restore, auditFinds('n3.1', 'old', [0, 1])],
   'a new key of the majority': [quorum, cut, takesKey('n1.1', 12_000)],
   'a new key of a small side without a quorum': [cut, takesKey('n2.1', 12_000)],
   'a new key of the minority after the cut': [quorum, cut, takesKey('n2.1', 22_000)],
@@ -78,6 +85,7 @@ declareCases(flawless, {
       [childRestart, notes('n2.1', 'created', 'young', 13_900), notes('n2.1', 'lost', 'young', 14_100)],
   },
   'doubleHolders lostLines': { 'an answer of the old holder after a handover': [handover, answers('n0.1', 'old', 3, 13_060)] },
+  doubleCreations: { 'two creators without a fault': [madeTwice], 'two creators during a handover': [handover, madeTwice] },
   unsettledKeys: {
     'two holders after a partition': [cut, has('n2.1', ['a'], ['a'])],
     'a key without a holder': [has('n0.1', [], [])],
@@ -96,6 +104,7 @@ declareCases(flawless, {
   'lostLines wrongLosers': { 'a keyLost without a rival': [cut, notes('n0.1', 'lost', 'old', 13_000), beginsAnew] },
   lostLines: {
     'a game that a roll loses': [stop, beginsAnew],
+    'a stored game that ends with its killed worker': [stored, crash, beginsAnew],
     'a game whose only taker withdraws': [stop, withdrawal, beginsAnew],
     'a last line that a handover loses': [handover, auditFinds('n3.1', 'old', [0])],
     'a game that ends with its child': [childRestart, auditFinds('n0.1', 'young', [])],

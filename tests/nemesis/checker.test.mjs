@@ -1,7 +1,9 @@
 // Each case changes a made-up history that keeps all promises, and names the rules that must then object.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { allExcuses } from './checker/excuses.mjs';
 import { emptyHistory } from './checker/history.mjs';
+import { frequentExcuses, raisedShares } from './checker/shares.mjs';
 import { Timeline } from './checker/timeline.mjs';
 import { all, brokenLink, declareCases, fault, linkBreaks, logs, logsLoss, longAgo, nothingLogged } from './lib/made_up.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
@@ -417,7 +419,8 @@ const refused = {
 
 declareCases(flawless, accepted, refused);
 
-for (const [name, length_ms, settling_ms] of [['a brief cut', 900, 3000], ['a cut', 2000, 7000], ['a cut beyond the hold', 4000, 22_000]]) {
+const settlingTimes = [['a brief cut', 900, 3000], ['a cut', 2000, 7000], ['a cut beyond the hold', 4000, 22_000]];
+for (const [name, length_ms, settling_ms] of settlingTimes) {
   it(`${name} excuses nothing from ${settling_ms} ms after its end`, () => {
     const to = 2000 + length_ms;
     const history = flawless();
@@ -426,6 +429,17 @@ for (const [name, length_ms, settling_ms] of [['a brief cut', 900, 3000], ['a cu
     assert.deepEqual([isShakenAt(to + settling_ms - 1), isShakenAt(to + settling_ms + 1)], [true, false]);
   });
 }
+
+it('bounds the share of each excuse', () => {
+  const history = { ...emptyHistory(), calls: Array(1000) };
+  const shares = raisedShares(history, { 'failedCalls.crash': 100 }, { 'failedCalls.crash': 0.05, 'failedCalls.paused': 0.2 });
+  assert.deepEqual(shares, { 'failedCalls.crash': 0.1, 'failedCalls.paused': 0.2 });
+  assert.deepEqual(frequentExcuses(history, { 'failedCalls.crash': 230, 'failedCalls.ending': 30 }, shares), []);
+  assert.equal(frequentExcuses(history, { 'failedCalls.crash': 231, 'failedCalls.ending': 31 }, shares).length, 2);
+  for (const [rule, [name]] of Object.entries(allExcuses)) {
+    assert.equal(frequentExcuses(history, { [`${rule}.${name}`]: 1000 }, {}).length, 1);
+  }
+});
 
 it('marks violations, and adds up the excuses of all plans', () => {
   const lines = linesOf('plan', { violations: { losses: ['one', 'two'] }, excuses: { 'crashes.deadPeer': 3 } });

@@ -2,7 +2,7 @@
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
 //                    [--no-history] [--no-copies] [--node [--filter-by-room]] [--affinity] [--store postgres|sqlite]
-//   node nemesis.mjs --check [--affinity] FOLDER...
+//   node nemesis.mjs --check [--affinity] [--record] FOLDER...
 //
 // GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node and --affinity do not
 // need. Exits with 77 if it can make no namespace.
@@ -20,6 +20,7 @@ import { unshare, whyUnavailable } from '../cluster/lib/network.mjs';
 import { select } from '../lib/select.mjs';
 import { patience_ms } from '../lib/wait.mjs';
 import { judge } from './checker/checker.mjs';
+import { frequentExcuses, raisedShares } from './checker/shares.mjs';
 import { affinityPlans, runAffinitySeed } from './lib/affinity_plans.mjs';
 import { AffinityTrial } from './lib/affinity_trial.mjs';
 import { copiesPlans } from './lib/copies_plans.mjs';
@@ -41,7 +42,7 @@ const { values, positionals } = parseArgs({
     seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' }, affinity: { type: 'boolean' },
     'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' }, store: { type: 'string' },
-    'filter-by-room': { type: 'boolean' },
+    'filter-by-room': { type: 'boolean' }, record: { type: 'boolean' },
   },
 });
 const hasAffinity = Boolean(values.affinity);
@@ -71,6 +72,23 @@ for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
+const sharesFile = new URL('shares.json', import.meta.url);
+const recordedShares = JSON.parse(readFileSync(sharesFile, 'utf8'));
+
+/** The name of a plan with the options that change its shares of excuses. */
+const titleOf = (name) => [
+  ...['node', 'affinity', 'filter-by-room', 'no-history', 'no-copies'].filter((flag) => values[flag]).map((flag) => `--${flag}`),
+  ...store ? ['--store', store] : [], name, ...name.startsWith('seed_') ? ['--rounds', values.rounds] : [],
+].join(' ');
+
+function verdictOf(history) {
+  const verdict = judge(history);
+  const shares = recordedShares[history.title];
+  const sentences = shares ? frequentExcuses(history, verdict.excuses, shares) : [];
+  if (sentences.length > 0) verdict.violations.frequentExcuses = sentences;
+  return verdict;
+}
+
 function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, publishes, streams, tasks }) {
   const deliveries = sessions.flatMap((session) => session.received);
   const recoveries = sessions.flatMap((session) => session.connections.slice(1));
@@ -86,14 +104,14 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
   const trial = store ? new StoreTrial(name, folder, store) : new (hasAffinity ? AffinityTrial : Trial)(name, folder);
-  Object.assign(trial.history, { isNode, filtersByRoom, hasLogs, hasCopies });
+  Object.assign(trial.history, { isNode, filtersByRoom, hasLogs, hasCopies, title: titleOf(name) });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => {
     problems.push(error instanceof AssertionError ? `violation: ${name}: ${error.message}` : `  ${error.message}`);
   });
   await trial.database?.stop();
   writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
-  const verdict = judge(trial.history);
+  const verdict = verdictOf(trial.history);
   const passed = problems.length + Object.keys(verdict.violations).length === 0;
   const summary = trial.summary ?? summaryOf(trial.history);
   console.log(`${passed ? 'ok  ' : 'FAIL'} ${name}: ${summary}, ${(performance.now() / 1000).toFixed(1)} s`);
@@ -107,9 +125,18 @@ async function runHere(name) {
   return passed;
 }
 
+function record(histories) {
+  for (const history of histories) {
+    recordedShares[history.title] = raisedShares(history, judge(history).excuses, recordedShares[history.title]);
+  }
+  writeFileSync(sharesFile, `${JSON.stringify(recordedShares, null, 2)}\n`);
+}
+
 /** Judges the histories that earlier runs have left. */
 function checkFolders() {
-  const verdicts = positionals.map((folder) => judge(JSON.parse(readFileSync(path.join(folder, 'history.json'), 'utf8'))));
+  const histories = positionals.map((folder) => JSON.parse(readFileSync(path.join(folder, 'history.json'), 'utf8')));
+  if (values.record) record(histories);
+  const verdicts = histories.map(verdictOf);
   const reports = positionals.map((folder, i) => [folder, ...linesOf(path.basename(folder), verdicts[i])].join('\n'));
   console.log([...reports, ...totalsOf(reports, hasAffinity)].join('\n'));
   return verdicts.length > 0 && verdicts.every(({ violations }) => Object.keys(violations).length === 0);

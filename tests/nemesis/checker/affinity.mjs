@@ -22,6 +22,21 @@ export function* doubleHolders(timeline) {
   }
 }
 
+/** Of the clients that race to make one key, only one gets it confirmed. */
+export function* doubleCreations(timeline) {
+  const firstCreations = new Map();
+  for (const creation of timeline.creations.filter(({ worker }) => worker).sort((a, b) => a.answeredAt - b.answeredAt)) {
+    const { code, worker, entrance, answeredAt } = creation;
+    const first = firstCreations.get(code) ?? firstCreations.set(code, creation).get(code);
+    if (first === creation) continue;
+    const { endingAt, killed } = timeline.boots.findLast((boot) => boot.worker === first.worker);
+    yield unless({
+      split: timeline.maySplit('backend', first.sentAt, answeredAt),
+      holderEnded: endingAt < answeredAt && (killed || timeline.storesGames),
+    }, `${first.worker} (${first.entrance}) and ${worker} (${entrance}) have both confirmed ${code} at ${seconds(answeredAt)}`);
+  }
+}
+
 /** After a round each key has one holder, and the requests at all workers reach it. */
 export function* unsettledKeys(timeline) {
   for (const { name, games: { reads, keys } } of audited(timeline)) {
@@ -82,7 +97,7 @@ export function* lostLines(timeline) {
     const hasRival = ({ from, lostAt }) =>
       tenures.get(key).some((rival) => rival.game !== play.game && overlaps(rival, from, lostAt));
     yield unless({
-      holderKilled: ended.some(({ killed }) => killed),
+      holderKilled: !timeline.storesGames && ended.some(({ killed }) => killed),
       conflict: holders.some((tenure) => round.has(tenure.lostAt) && hasRival(tenure)),
       stopInFault: ended.some(({ endingAt, endedAt }) => timeline.isShaken(endingAt, endedAt)),
     }, `after ${round.name}, ${describe(play)} is not at position ${position}, where ${play.worker} put it`);

@@ -33,6 +33,7 @@ export const excusesOfRules = {
 
 export const excusesOfAffinity = {
   doubleHolders: ['split'],
+  doubleCreations: ['split', 'holderEnded'],
   wrongLosers: ['uncommitted', 'olderRival'],
   lostLines: ['holderKilled', 'conflict', 'stopInFault'],
   failedPlays: ['frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'undecided', 'offerLost', 'earlierKeyLost'],

@@ -5,6 +5,8 @@
 export function emptyHistory(slowness = 1) {
   return {
     slowness,
+    /** The plan with its options, under which shares.json has its shares of excuses. */
+    title: '',
     hold_ms: 60_000 * slowness,
     /** This stands for the second that a join may take to reach all nodes, and that a gap may take to be reported. */
     grace_ms: 2000 * slowness,
@@ -19,6 +21,8 @@ export function emptyHistory(slowness = 1) {
     store: undefined,
     /** The nodes run games_app.cjs. The rules of affinity.mjs then judge the history. */
     hasAffinity: false,
+    /** These applications store their games, and have the rule `load`. */
+    storesGames: false,
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
@@ -55,6 +59,7 @@ export function emptyHistory(slowness = 1) {
     plays: [], // { key, previousKey, line, boot, entrance, seat, sentAt, answeredAt, error, worker, game, position, appliedAt }
     seats: [], // { id, boot, key, previousKey, worker, game, from, to, reason, closedByClient }, for each connection of a player
     gameChanges: [], // { change, key, game, worker, at }, where the change is created, restored or lost
+    creations: [], // { code, entrance, sentAt, answeredAt, worker }; `worker` is set if it has confirmed the code
     blocks: [], // { worker, from, to }, for each blocked event loop
     lines: [], // { boot, app, text, at }, for each line that a node has logged
     restorations: [], // The times at which the metrics showed all copies of the logs in place.

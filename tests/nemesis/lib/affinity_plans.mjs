@@ -94,6 +94,15 @@ export const affinityPlans = {
     await trial.round(() => replace(trial, ['n1', 'n4'], trial.unplug('n1')));
   },
 
+  async stored_games(trial) {
+    trial.history.storesGames = true;
+    await trial.begin(three);
+    await roundWith(trial, 'restored', () => roll(trial, three));
+    await roundWith(trial, 'restored', () => crash(trial, 'n1', 'application'));
+    await trial.round(() => restartChild(trial, 'n2'));
+    await roundWith(trial, 'restored', () => crash(trial, 'n0'));
+  },
+
   async frozen_workers(trial) {
     await trial.begin(firstSlots);
     await trial.round(() => block(trial, 'n3'));

@@ -18,9 +18,10 @@ export class AffinityTrial extends Trial {
   }
 
   get summary() {
-    const { faults, blocks, boots, plays, seats, gameChanges } = this.history;
+    const { faults, blocks, boots, plays, seats, gameChanges, creations } = this.history;
     const lists = {
       'cuts and pauses': faults, blocks, boots, connections: seats, plays, 'answered plays': plays.filter(({ game }) => game),
+      'made keys': creations.filter(({ worker }) => worker),
       ...Object.fromEntries(['created', 'restored', 'lost']
         .map((kind) => [`games ${kind}`, gameChanges.filter(({ change }) => change === kind)])),
     };

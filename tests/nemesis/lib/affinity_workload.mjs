@@ -53,6 +53,7 @@ export class AffinityWorkload {
     this.#loops.push(this.#repeat(boot, () => {
       const player = this.#playerAt(boot, ['http', ...socketEntrances]);
       this.#loops.push(player.play(`new${Math.floor(performance.now() / pace_ms)}`).then(() => player.close()));
+      this.#loops.push(this.#playerAt(boot, ['claim', 'make', 'event']).create(`made${Math.floor(performance.now() / pace_ms)}`));
     }));
   }
 

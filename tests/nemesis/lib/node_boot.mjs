@@ -47,8 +47,8 @@ class Application extends Node {
       noteExit(this.#awaitsRestart ? 'SIGKILL' : 'a crash of its child');
       this.#awaitsRestart = false;
     };
-    const command =
-      [process.execPath, '-r', preload, history.hasAffinity ? gamesScript : script, this.port, pingTimeout_ms, this.worker];
+    const command = [process.execPath, '-r', preload, history.hasAffinity ? gamesScript : script, this.port, pingTimeout_ms,
+      this.worker, ...history.storesGames ? [folder] : []];
     this.process = new Process(command, { env, name: this.name, onLine });
     // This also waits for the child, which shares the pipe. The application has no signal handler, so a stop ends it by SIGTERM.
     this.ended = this.process.ended.then(({ code, signal }) => {

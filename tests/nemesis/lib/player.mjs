@@ -81,6 +81,23 @@ export class Player {
     return isAnswered;
   }
 
+  /** Asks the server to make a key, by an event or, with the entrance `claim` or `make`, by that route. */
+  async create(code) {
+    const creation = { code, entrance: this.#entrance, sentAt: performance.now() };
+    this.#history.creations.push(creation);
+    let answer;
+    if (this.#entrance === 'event') {
+      this.#connect();
+      answer = await this.#socket.timeout(play_ms).emitWithAck('make', code).catch(() => ({}));
+      this.close();
+    } else {
+      const options = { method: 'POST', timeout: play_ms };
+      const { status, body } = await request(this.#boot.backend.port, `/${this.#entrance}?code=${code}`, options);
+      answer = status === 200 ? JSON.parse(body) : {};
+    }
+    Object.assign(creation, { worker: answer.worker, answeredAt: performance.now() });
+  }
+
   close() {
     if (this.#seat && !this.#seat.to) Object.assign(this.#seat, { to: performance.now(), closedByClient: true });
     this.#socket?.disconnect();
