@@ -50,6 +50,19 @@ std::size_t count_alike(caf::scheduled_actor& actor, const message_type& type,
   return count;
 }
 
+/// Ends a job that no lane runs any more. CAF stops its hidden actors only after the lanes, and
+/// those of a group of another node refer to each other until their state is cleared.
+void discard(caf::resumable* job) {
+  auto* const actor = dynamic_cast<caf::scheduled_actor*>(job);
+  if (actor != nullptr && !actor->getf(caf::abstract_actor::is_registered_flag) &&
+      !actor->getf(caf::abstract_actor::is_cleaned_up_flag)) {
+    actor->on_exit();
+    actor->bhvr_stack().clear();
+    actor->bhvr_stack().cleanup();
+  }
+  lane_scheduler::cleanup_and_release(job);
+}
+
 }  // namespace
 
 caf::execution_unit& unit(lane& home) noexcept {
@@ -76,8 +89,7 @@ void lane_unit::exec_later(caf::resumable* job) {
   if (!home_.is_current()) return push_from_elsewhere(job);
   // A handler of a socket asks for no help, because the slice follows in the same turn.
   const bool is_from_job = is_in_slice_.load(std::memory_order_relaxed);
-  if (!jobs_.push(job, is_from_job ? now_ : home_.now()))
-    return lane_scheduler::cleanup_and_release(job);
+  if (!jobs_.push(job, is_from_job ? now_ : home_.now())) return discard(job);
   if (is_from_job) ask_for_help();
 }
 
@@ -87,7 +99,7 @@ void lane_unit::push_from_elsewhere(caf::resumable* job) {
   if (steal_timer* const timer = scheduler_.steals();
       timer != nullptr && is_in_slice_ && !timer->is_set())
     timer->set();
-  if (!jobs_.push(job, target->read_clock())) return lane_scheduler::cleanup_and_release(job);
+  if (!jobs_.push(job, target->read_clock())) return discard(job);
   target->core().wake();
 }
 
@@ -97,7 +109,7 @@ bool lane_unit::pending() const {
 
 void lane_unit::close() {
   jobs_.close();
-  while (caf::resumable* const job = jobs_.pop()) lane_scheduler::cleanup_and_release(job);
+  while (caf::resumable* const job = jobs_.pop()) discard(job);
 }
 
 // -- stealing -------------------------------------------------------------------------------------
@@ -182,7 +194,7 @@ void lane_unit::run_job(caf::resumable& job, time_point slice_end) {
   // A spawn gives the thread CAF's logger, whose bookkeeping would slow down each later message.
   if (caf::logger::current_logger() != nullptr) caf::logger::set_current_actor_system(nullptr);
   if (outcome == caf::resumable::resume_later) {
-    if (!jobs_.push(&job, now_)) lane_scheduler::cleanup_and_release(&job);
+    if (!jobs_.push(&job, now_)) discard(&job);
   } else if (outcome != caf::resumable::shutdown_execution_unit) {
     caf::intrusive_ptr_release(&job);
   }
