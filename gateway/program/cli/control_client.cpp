@@ -72,13 +72,6 @@ std::optional<ucred> peer_of(const unique_fd& connection) {
   return peer;
 }
 
-/// Returns true if the process at the socket has the same working folder as this one.
-bool runs_in_current_folder(const fs::path& socket) {
-  const auto peer = peer_of(connect_to(socket, /*timeout_seconds=*/1));
-  std::error_code ignored;
-  return peer && fs::equivalent(fmt::format("/proc/{}/cwd", peer->pid), ".", ignored);
-}
-
 /// Sends one HTTP request, and reads until the node closes the connection. Returns nothing if no
 /// node answers.
 std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
@@ -101,7 +94,8 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& re
   const auto head_end = answer.find("\r\n\r\n");
   if (!answer.starts_with(version) || head_end == std::string::npos) {
     if (request.is_repeatable) return std::nullopt;
-    return node_answer{unanswered_status, "the node has not answered, but may still do it\n"};
+    return node_answer{unanswered_status, "the node has not answered, but may still do it\n",
+                       peer->pid, socket};
   }
   return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
                      peer->pid, socket};
@@ -120,6 +114,13 @@ class socket_survey {
     const auto& answer = probe(socket);
     if (!answer || answer->status == unanswered_status) return std::nullopt;
     return answer->status == 200 ? answer->body : "";
+  }
+
+  /// Returns true if the process at the socket has the same working folder as this one.
+  bool runs_in_current_folder(const fs::path& socket) {
+    const auto& answer = probe(socket);
+    std::error_code ignored;
+    return answer && fs::equivalent(fmt::format("/proc/{}/cwd", answer->pid), ".", ignored);
   }
 
   /// Returns true if the socket has been probed, and nobody has answered.
@@ -184,14 +185,15 @@ void prefer_current_folder(std::vector<fs::path>& sockets, socket_survey& survey
   if (sockets.size() < 2) return;
   std::set<std::string> identities;
   for (const fs::path& socket : sockets) {
-    if (runs_in_current_folder(socket))
+    if (survey.runs_in_current_folder(socket))
       identities.insert(survey.application_at(socket).value_or(""));
   }
   identities.erase("");
   if (identities.empty()) return;
   // The old workers of an application may run in the folder of an earlier release.
   std::erase_if(sockets, [&](const fs::path& socket) {
-    return !identities.contains(survey.application_at(socket).value_or(""));
+    const auto identity = survey.application_at(socket);
+    return identity ? !identities.contains(*identity) : !survey.runs_in_current_folder(socket);
   });
 }
 
