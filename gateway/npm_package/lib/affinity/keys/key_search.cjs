@@ -42,15 +42,17 @@ class KeySearch {
   }
 
   /**
-   * Asks all workers about a key that this one holds. If the child ends meanwhile, the next one asks again.
-   * @type {(key: string, claimant: Claimant) => Promise<Location | undefined>} nothing if no child runs any more
+   * Asks all workers about a key that this one holds, or has just made. If the child ends meanwhile, the next one asks again.
+   * @type {(key: string, claimant: Claimant, isMade?: boolean) => Promise<Location | undefined>} nothing if no child runs
    */
-  async confirm(key, claimant) {
+  async confirm(key, claimant, isMade = false) {
+    const modes = [...isMade ? [lookupModes.make] : [], lookupModes.confirm];
     for (const deadline = performance.now() + keySearchMs; performance.now() < deadline; await delay(1)) {
       if (this.#workers.missesPeers) await this.#workers.awaitPeers();
       if (!this.#workers.child) return undefined;
-      const location = await this.askChild(key, claimant, lookupModes.confirm);
-      if (location) return location;
+      const locations = await Promise.all(modes.map((mode) => this.askChild(key, claimant, mode)));
+      if (locations.includes(undefined)) continue;
+      return locations.find((location) => location?.result !== lookupResults.held) ?? locations.at(-1);
     }
     return { result: lookupResults.unavailable, worker: '' };
   }

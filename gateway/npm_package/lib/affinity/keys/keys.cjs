@@ -3,7 +3,7 @@
 'use strict';
 const { setImmediate } = require('node:timers');
 const { inspect } = require('node:util');
-const { keyEvents, lookupModes, lookupResults } = require('../../child/messages.cjs');
+const { keyEvents, lookupResults } = require('../../child/messages.cjs');
 const { mirrorOf } = require('../../adapter/mirror.cjs');
 const { KeyLife } = require('./key_life.cjs');
 const { KeySearch } = require('./key_search.cjs');
@@ -127,6 +127,7 @@ class Keys {
   /** Tells a new child the keys that this worker already holds. */
   onNewChild() {
     for (const entry of this.isSuspended ? [] : this.held.values()) {
+      if (entry.life.phase === 'voting') continue; // Its vote begins anew, because another worker may have won meanwhile.
       if (entry.life.phase !== 'given') entry.tenure.generation++; // The key's new holder must keep the higher generation.
       this.#announce(entry);
     }
@@ -237,10 +238,7 @@ class Keys {
 
   /** @type {(entry: HeldKey, claimant: Claimant) => Promise<Refusal | undefined>} */
   async #vote(entry, claimant) {
-    const [verdict, confirmation] = await Promise.all([
-      this.#search.askChild(entry.key, claimant, lookupModes.make), this.#search.confirm(entry.key, claimant),
-    ]);
-    const location = !verdict || verdict.result === lookupResults.held ? confirmation : verdict;
+    const location = await this.#search.confirm(entry.key, claimant, true);
     const hasHolder = location?.result === lookupResults.held;
     entry.vote = undefined;
     if (!location || (hasHolder && location.worker === this.#workers.ownId)) return void this.#step(entry, { kind: 'win' });
