@@ -67,7 +67,7 @@ export async function formed(nodes) {
   await poll(allAgree, () => `a cluster of ${count}: ${state}`, { patience_ms, pause_ms: 20, pause_max_ms: 200 });
 }
 
-const timeout_factor = 'GOSSAMER_INTERNAL_TIMEOUT_FACTOR';
+export const timeout_factor = 'GOSSAMER_INTERNAL_TIMEOUT_FACTOR';
 
 /** The paths of programs of earlier releases. They do not get the timeout factor, because they warn about unknown variables. */
 export const releasedPrograms = new Set();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { it } from 'node:test';
+import { timeout_factor } from '../../lib/launcher.mjs';
 import { Site, exitCodeOf } from './lib.mjs';
 
 const launcher = ['python3', '-c', 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))'];
@@ -12,9 +13,9 @@ async function outputOf(site, args, options, code = 0) {
   return command.output.replaceAll('\r', '');
 }
 
-/** A site whose program only prints its arguments, so that no chat listens. */
+/** A site whose program only prints its arguments, so that no chat listens. It has no setting apart from `env`. */
 function siteWithEcho(t, env) {
-  const site = new Site(t, { members: '' }, env);
+  const site = new Site(t, { members: '' }, { [timeout_factor]: undefined, ...env });
   const addon = 'gossamer-descriptors.node';
   fs.symlinkSync(site.env.GOSSAMER_PROGRAM.replace(/[^/]*$/, addon), `${site.folder}/${addon}`);
   site.env.GOSSAMER_PROGRAM = `${site.folder}/program`;
