@@ -55,8 +55,10 @@ class Instance {
 
   #serve(options, path, redis) {
     const { Server } = require(socketIoPackage);
-    const adapter = redis && { adapter: require('./redis_adapter.cjs').adapterClass(redis, path) };
-    this.#io = new Server(this.#server, { ...options, ...adapter, path, serveClient: false, pingInterval: 3_600_000 });
+    const adapter = (redis && require('./redis_adapter.cjs').adapterClass(redis, path))
+      || (!isGossamer && options?.connectionStateRecovery && require('./recovery_adapter.cjs').RecoveryAdapter);
+    this.#io = new Server(this.#server, { ...options, ...adapter && { adapter }, path, serveClient: false,
+      pingInterval: 3_600_000 });
     this.#barrier = this.#io.of('/barrier').on('fence', (ack) => ack(worker));
     this.#io.engine.on('connection', (conn) => {
       const { key } = conn.request._query;
