@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
+import net from 'node:net';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { get, isAlive } from '../../lib/launcher.mjs';
@@ -105,6 +106,24 @@ describe('SIGTERM', { concurrency: 2 }, () => {
     await waitFor(() => !leaver.app.signal('SIGTERM') && leaver.app.exit, 'the end after a second signal');
     assert.match(leaver.app.log, /and 1 HTTP request/);
     assert.doesNotMatch(leaver.app.output, /a handler/);
+  });
+
+  it('answers a request whose headers are arriving, and logs one that stays incomplete', async (t) => {
+    const site = await new Site(t).run(['--drain=8s', ...oneWorker]);
+    const [client, port] = [await site.connect(), new URL(site.url).port];
+    const [fresh, kept, stuck] = [0, 1, 2].map(() => net.connect(port, '127.0.0.1').on('error', () => {}));
+    const head = 'GET / HTTP/1.1\r\nHost: localhost\r\n';
+    kept.write(`${head}\r\n`);
+    await once(kept, 'data');
+    for (const socket of [fresh, kept, stuck]) socket.write(head);
+    const answers = [fresh, kept].map((socket) => socket.toArray());
+    await ask(client, '1');
+    site.app.signal('SIGTERM');
+    await waitFor(() => client.closedAt.length > 0 && performance.now() > client.closedAt[0] + 3000, 'the end of an idle stop');
+    for (const socket of [fresh, kept]) socket.write('\r\n');
+    for (const answer of answers) assert.match((await answer).join(''), /^HTTP\/1.1 200/);
+    assert.equal(await exitCodeOf(site.app), 0);
+    assert.match(site.app.log, /and 1 HTTP request/);
   });
 
   it('waits for a promise of a library that shows its state', async (t) => {

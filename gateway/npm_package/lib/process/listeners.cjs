@@ -36,6 +36,17 @@ const isOpen = ({ writableFinished, req }) => !writableFinished || !req.complete
 /** @param {any} response */
 const isPoll = ({ req }) => /[?&]EIO=/.test(req.url);
 
+/**
+ * Node announces a request only after its last header, but its timeouts keep a list of the connections that are receiving one.
+ * @type {(server: any) => net.Socket[]} It is empty for a server without that list.
+ */
+function receivingSocketsOf(server) {
+  const key = Object.getOwnPropertySymbols(server).find(({ description }) => description === 'http.server.connections');
+  /** @type {{ socket?: net.Socket }[]} */
+  const parsers = (key && server[key]?.active()) ?? [];
+  return parsers.flatMap(({ socket }) => (socket?.bytesRead && !socket.destroyed ? socket : []));
+}
+
 /** Knows all servers that listen through the primary, and their HTTP connections. */
 class SharedListeners {
   /** @type {Set<net.Server>} */
@@ -87,8 +98,14 @@ class SharedListeners {
 
   /** @type {net.Socket[]} the connections that wait for a further request. An upgraded connection has no parser. */
   get idleSockets() {
-    return [...this.#responses].filter(([socket, { writableFinished, req }]) => socket.parser && writableFinished && req.complete)
+    const busySockets = new Set(this.#socketsInHeaders);
+    return [...this.#responses].filter(([socket, response]) => socket.parser && !isOpen(response) && !busySockets.has(socket))
       .map(([socket]) => socket);
+  }
+
+  /** The connections on which the headers of a request are arriving. */
+  get #socketsInHeaders() {
+    return [...this.#servers].flatMap(receivingSocketsOf).filter((socket) => this.#responses.get(socket)?.req.complete !== false);
   }
 
   /** @param {(socket: net.Socket) => boolean} isSpared */
@@ -107,11 +124,12 @@ class SharedListeners {
 
   /** The open requests, apart from the polls of Engine.IO. A connection of HTTP/2 counts as one. */
   get requestCount() {
-    return this.#sessions.size + [...this.#responses.values()].filter((response) => isOpen(response) && !isPoll(response)).length;
+    const openResponses = [...this.#responses.values()].filter((response) => isOpen(response) && !isPoll(response));
+    return this.#sessions.size + openResponses.length + this.#socketsInHeaders.length;
   }
 
   get hasRequests() {
-    return this.#sessions.size > 0 || [...this.#responses.values()].some(isOpen);
+    return this.#sessions.size > 0 || [...this.#responses.values()].some(isOpen) || this.#socketsInHeaders.length > 0;
   }
 
   /** The addresses that answer, without those whose port the system has chosen. An application may delete a socket's file. */
