@@ -6,7 +6,7 @@ import { StopState, awaitsChild, awaitsKeys, childAfterClose, needsListener } fr
 const retire = (changes) => ({ kind: 'retire', order: { defaultDrainMs: 3_600_000, spreadMs: 5000, ...changes } });
 const [sigterm, sigint] = ['SIGTERM', 'SIGINT'].map((signal) => ({ kind: 'signal', signal }));
 const underRun = { stopMs: 5000, ignoresListener: false };
-const shown = ['leavePorts', 'retired', 'moveSessions', 'deliver', 'deliverSigint'];
+const shown = ['leavePorts', 'pauseKeys', 'retired', 'moveSessions', 'deliver', 'deliverSigint'];
 const ever = Infinity;
 
 /** `inputs` is by the second. A fact is true, or 1, until its second. */
@@ -33,8 +33,8 @@ for (const [name, inputs, ends, expected] of [
   ['affinity lengthens it', { 0: retire() }, { hasRequests: ever, keysDrainMs: 120_000 }, 'leavePorts 0, retired 120'],
   ['a further order shortens it', { 0: retire(), 20: retire({ drainMs: 0 }) }, { hasRequests: ever }, 'leavePorts 0, retired 20'],
   ['a proxy gets 65 s', { 0: retire() }, { hasIdleProxies: ever }, 'leavePorts 0, retired 68'],
-  ['games that end do not delay it', { 0: retire() }, { isDraining: 9, keyCount: ever, hasClients: ever },
-    'leavePorts 0, retired 11'],
+  ['games that end do not delay it, but are paused', { 0: retire() }, { isDraining: 9, keyCount: ever, hasClients: ever },
+    'leavePorts 0, pauseKeys 11, retired 11'],
   ['the signal after a retirement waits no more', { 0: retire(), 4: sigterm }, { hasRequests: 1 },
     'leavePorts 0, retired 3, deliver 4'],
   ['SIGTERM ends an idle worker', { 0: sigterm }, {}, 'leavePorts 0, deliver 0'],

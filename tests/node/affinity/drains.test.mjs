@@ -165,6 +165,13 @@ describe('drains', { concurrency }, () => {
       assert.match(await waitFor(() => logOf(leaver), 'the warning'), /^.* in 1 of its keys.* drainMs.* save\n$/);
     }));
   }
+
+  it('a game without clients ends with a warning if has confirms it', alone(retiring, async (arena, leaver) => {
+    const [key] = [await keyAt(leaver, ['move']), await keyAt(leaver)];
+    await leaver.run(({ attach, io, games }) => void attach(io, { affinity: { has: (key) => games.has(key) } }));
+    await retire(leaver, { drainMs: 0 });
+    assert.match(await waitFor(() => logOf(leaver), 'the warning'), new RegExp(` in 1 of its keys, such as "${key}"`));
+  }));
 });
 
 describe('retirement', { concurrency }, () => {

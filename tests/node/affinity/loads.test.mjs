@@ -7,7 +7,7 @@ import { endless_ms, waitFor } from '../../lib/wait.mjs';
 import { barrier, each } from '../cluster/lib.mjs';
 import {
   alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, newKey, recordWarnings, recorded, release,
-  sharing,
+  retire, sharing,
 } from './lib.mjs';
 import { startPlayers } from './players.mjs';
 
@@ -140,6 +140,28 @@ for (const [place, layout] of costlyLayouts) {
       assert.deepEqual(await movesAt(arena, heir, key), ['thought']);
       assert.doesNotMatch(leaver.app.process.output, /their state ends/);
     }));
+
+    const cutsNoWrite = (closes) => alone(stopping, async (arena, heir, leaver) => {
+      if (closes) await leaver.run(({ io }) => void process.once('SIGTERM', () => io.close(() => process.exit())));
+      const guest = await arena.guest(heir, leaver);
+      const { key } = guest;
+      const [players, confirmedMoves] = [[guest, await arena.connect(leaver, { query: { game: key } })], []];
+      await leaver.run(({ socketOf, fs }, ids, file) => ids.forEach((id) => socketOf(id).on('hasty', async (move, ack) => {
+        ack();
+        await new Promise((resolve) => setTimeout(resolve, 200));
+        fs.appendFileSync(file, `${move}\n`);
+      })), players.map(({ id }) => id), `${storage}/${key}`);
+      const timers = players.map(({ socket }) => setInterval(() => {
+        const move = newKey();
+        if (socket.connected) socket.emit('hasty', move, () => confirmedMoves.push(move));
+      }, 20));
+      await waitFor(() => confirmedMoves.length > 0, 'a move').then(() => retire(leaver, { drainMs: 0 })).then(() => leaver.ended())
+        .finally(() => timers.forEach(clearInterval));
+      const storedMoves = await movesAt(arena, heir, key);
+      assert.deepEqual(confirmedMoves.filter((move) => !storedMoves.includes(move)), []);
+    });
+    it('a drain that ends a game cuts no write of its busy players', cutsNoWrite(false));
+    it('a drain that ends a game cuts no write if the application closes its server', cutsNoWrite(true));
 
     for (const signal of ['SIGTERM', 'SIGKILL']) {
       it(`no confirmed move is lost when ${signal} ends each worker in turn`, alone(settings, async (arena, ...workers) => {

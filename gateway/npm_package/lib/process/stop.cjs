@@ -88,6 +88,11 @@ function startDrains(hasRules) {
   }
 }
 
+function pauseKeys() {
+  drainCount++;
+  Promise.all(servingIntegrations().map(({ affinity }) => affinity?.closing.pauseKeys())).then(() => drainCount--);
+}
+
 /** @param {boolean} endsWork is false if only earlier losses are reported */
 function reportLosses(endsWork) {
   const { skippedCount, cutCount, abandonedCount } = takeLosses();
@@ -134,6 +139,7 @@ function apply(effect) {
     case 'closeIdleAtPlainPorts': return closeIdleAtPlainPorts();
     case 'closeIdleBrowsers': return listeners.closeIdle(listeners.isOfProxy);
     case 'closeIdle': return listeners.closeIdle(() => false);
+    case 'pauseKeys': return pauseKeys();
     case 'retired': return retirementListeners.splice(0).forEach((resolve) => resolve());
     case 'handOver': return afterHandovers(() => feed({ kind: 'handedOver' }));
     case 'closeClients': return closeClients();

@@ -2,7 +2,7 @@
 //
 // A *retirement* empties a worker whose successors already serve. A signal may come at any time, and ends it.
 //
-//     serving ──> leaving ──> draining ──> lastPolls ──> proxies ──> closing ──> working ──> retired
+//     serving ──> leaving ──> draining ──> lastPolls ──> proxies ──> closing ──> working ──> pausing ──> retired
 //     awaited ──> handingOver ──> finishing ──> delivered            (the signal)
 //
 // Both finish the work that has begun within one deadline, and report what they cut.
@@ -20,7 +20,7 @@ const timeouts = require('../base/timeouts.cjs');
  * @property {number} serverCount the Socket.IO servers that have a child
  * @property {number} keyCount
  * @property {number} keysDrainMs the longest time that a server with rules gives its keys, or 0
- * @property {boolean} isDraining
+ * @property {boolean} isDraining is true until the effects `drainKeyed`, `drainPlain` and `pauseKeys` have finished
  * @property {boolean} hasKeysToAwait is true if a stop must first hand keys over, or let their games finish
  * @property {boolean} hasIdleConnections
  * @property {boolean} hasIdleProxies is true if a proxy may send a further request on one of its connections
@@ -30,8 +30,8 @@ const timeouts = require('../base/timeouts.cjs');
  * @property {boolean} listensForSigterm is true if the application does
  * @property {boolean} listensForSigint
  * @typedef {'leavePorts' | 'drainKeyed' | 'drainPlain' | 'closeIdleAtPlainPorts' | 'closeIdleBrowsers' | 'closeIdle' | 'retired'
- *   | 'handOver' | 'closeClients' | 'moveSessions' | 'reportCuts' | 'deliver' | 'deliverSigint'} Effect
- * @typedef {'serving' | 'leaving' | 'draining' | 'lastPolls' | 'proxies' | 'closing' | 'working' | 'retired'} Phase
+ *   | 'pauseKeys' | 'handOver' | 'closeClients' | 'moveSessions' | 'reportCuts' | 'deliver' | 'deliverSigint'} Effect
+ * @typedef {'serving' | 'leaving' | 'draining' | 'lastPolls' | 'proxies' | 'closing' | 'working' | 'pausing' | 'retired'} Phase
  */
 
 class StopState {
@@ -118,8 +118,11 @@ class StopState {
         return ageMs < timeouts.keepAliveMs && facts.hasIdleConnections ? [] : this.#enter('working', now, 'closeIdle');
       case 'working': {
         const mayWait = now < this.#drainedAt + timeouts.lastRequestsMs || (!this.#endsKeys && now < this.deadline);
-        return mayWait && (facts.hasRequests || facts.hasClients) ? [] : this.#enter('retired', now, 'reportCuts', 'retired');
+        if (mayWait && (facts.hasRequests || facts.hasClients)) return [];
+        // The clients of the remaining keys would begin work until the exit, which would cut it.
+        return this.#endsKeys ? this.#enter('pausing', now, 'pauseKeys') : this.#enter('retired', now, 'reportCuts', 'retired');
       }
+      case 'pausing': return facts.isDraining ? [] : this.#enter('retired', now, 'reportCuts', 'retired');
       default: return [];
     }
   }

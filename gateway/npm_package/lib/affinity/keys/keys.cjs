@@ -276,6 +276,13 @@ class Keys {
     return rules.has?.(applicationKey(rules, key));
   }
 
+  /** @param {HeldKey} entry A late answer or a failure of the rule counts as no. The key's own checks report failures. */
+  hasStateNow({ key }) {
+    let result;
+    new Promise((resolve) => resolve(result = this.hasState(key))).catch(() => {});
+    return result === true;
+  }
+
   onSecond() {
     this.#checks.now++;
     this.#runChecks();

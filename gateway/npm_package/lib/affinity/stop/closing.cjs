@@ -5,6 +5,7 @@
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { childAfterClose } = require('../../process/stop_state.cjs');
+const { pauseAfterWork } = require('./key_work.cjs');
 const { warn } = require('../../base/warnings.cjs');
 const { closedKeysMs } = require('../../base/timeouts.cjs');
 
@@ -13,6 +14,8 @@ class Closing {
   engine;
   /** @type {NodeJS.Timeout | undefined} runs while the keys are kept */
   #timer;
+  /** @type {import('../keys/keys.cjs').HeldKey[]} */
+  #pausedEntries = [];
   #affinity;
   #lifetime;
 
@@ -23,6 +26,15 @@ class Closing {
   constructor(affinity, lifetime) {
     this.#affinity = affinity;
     this.#lifetime = lifetime;
+  }
+
+  /** Lets the keys that a retirement has left begin no more work. Resolves when their work has ended, or has had its time. */
+  async pauseKeys() {
+    const { keys, rules } = this.#affinity;
+    if (rules.save) return; // The stop's signal repeats the handover, which pauses them.
+    const limits = { startedAt: -Infinity, deadline: 0, awaitsStreams: false };
+    this.#pausedEntries = [...keys.held.values()].filter((entry) => keys.isAttended(entry));
+    await Promise.all(this.#pausedEntries.map((entry) => pauseAfterWork(keys, entry, limits)));
   }
 
   /** @param {import('../../base/internals.cjs').Engine} engine has closed */
@@ -38,6 +50,7 @@ class Closing {
     if (!this.engine) {
       this.engine = engine;
       keys.close();
+      for (const entry of this.#pausedEntries.splice(0)) keys.endPause(entry); // Their traffic now waits at the fronts.
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#freeKeys(), closedKeysMs).unref();
       this.#lifetime.noteDelayedClose(() => this.finish());

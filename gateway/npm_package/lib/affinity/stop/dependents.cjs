@@ -231,9 +231,10 @@ class Dependents {
     return [...keys.held.values()].filter((entry) => keys.isAttended(entry) && this.#isLive(entry)).length;
   }
 
-  /** The keys that have clients now. */
-  get occupiedKeys() {
-    return [...this.#affinity.keys.held.values()].filter((entry) => entry.members.size > 0 && this.#isLive(entry));
+  /** The keys that have clients now, or whose state the rule `has` confirms at once. */
+  get endingKeys() {
+    const { keys } = this.#affinity;
+    return [...keys.held.values()].filter((entry) => this.#isLive(entry) && (entry.members.size > 0 || keys.hasStateNow(entry)));
   }
 
   /** The clients whose carrier this worker is. */

@@ -129,11 +129,11 @@ class Handover {
   /** A stop passes here several times, so a key causes only one warning. A failed handover has its own. */
   warnOfEndingKeys() {
     if (!this.#workers.child?.hasCluster || this.#affinity.rules.load) return;
-    const entries = this.#affinity.dependents.occupiedKeys
+    const entries = this.#affinity.dependents.endingKeys
       .filter((entry) => !this.#endingEntries.has(entry) && !this.#reportedProblems.has(entry));
     for (const entry of entries) this.#endingEntries.add(entry);
     if (entries.length === 0) return;
-    warn('keys_ended', `this worker stops with clients in ${entries.length} of its keys, such as `
+    warn('keys_ended', `this worker stops with clients or state in ${entries.length} of its keys, such as `
       + `${JSON.stringify(entries[0].key)}, so their state ends. Let them finish with drainMs, or hand them over with save`);
   }
 
@@ -337,7 +337,9 @@ class Handover {
     const keys = this.#keys;
     if (this.#remainingMs === 0) throw new Error(overdueText);
     if (!await this.#awaitTakers()) throw new Error('no other worker takes keys');
-    await pauseAfterWork(keys, entry, this.#workLimits);
+    if (!await pauseAfterWork(keys, entry, this.#workLimits)) {
+      warnOnce('work_cut', 'this worker saves a key although handlers of its clients still run, so their later changes are lost');
+    }
     if (!keys.isHeld(entry)) return {};
     const value = await this.#save(entry);
     return { value, worker: value && await this.#sendValue(entry, value) };

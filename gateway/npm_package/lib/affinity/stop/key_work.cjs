@@ -1,4 +1,5 @@
-// Lets a key's handover wait for the work that its clients have begun, so that `save` has each change that they see confirmed.
+// Pauses a key after the work that its clients have begun. So `save`, or the application's own storage, has each change that they
+// see confirmed.
 //
 // The work that is under way finishes while the key still serves, so a slow handler delays no other event. The key is then
 // paused, and the work that has begun meanwhile finishes.
@@ -6,7 +7,6 @@
 const { performance } = require('node:perf_hooks');
 const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
 const { pausedWorkMs, pendingWorkMs } = require('../../base/timeouts.cjs');
-const { warnOnce } = require('../../base/warnings.cjs');
 
 /** @import { HeldKey, Keys } from '../keys/keys.cjs' */
 
@@ -37,6 +37,7 @@ async function waitWhile(isBusy) {
  * @param {HeldKey} entry
  * @param {{ startedAt: number, deadline: number, awaitsStreams: boolean }} limits Those of the whole handover. Work from before
  *   its start has had its time at the deadline, and so delays no further key.
+ * @returns {Promise<boolean>} false if handlers of the key's clients still run
  */
 async function pauseAfterWork(keys, entry, limits) {
   const isHeldBefore = (/** @type {number} */ time) => keys.isHeld(entry) && performance.now() < time;
@@ -53,8 +54,7 @@ async function pauseAfterWork(keys, entry, limits) {
     keys.until([entry], () => !entry.hasMember((member) => member.isPending()), pauseEnd - pausedAt)]);
   await nextTurn(); // Socket.IO calls a handler some ticks after its middleware.
   await waitWhile(() => isHeldBefore(pauseEnd) && hasWork(entry, limits.startedAt, Infinity));
-  if (!keys.isHeld(entry) || !hasWork(entry, -Infinity, Infinity)) return;
-  warnOnce('work_cut', 'this worker saves a key although handlers of its clients still run, so their later changes are lost');
+  return !keys.isHeld(entry) || !hasWork(entry, -Infinity, Infinity);
 }
 
 module.exports = { pauseAfterWork };
