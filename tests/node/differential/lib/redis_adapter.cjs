@@ -2,6 +2,7 @@
 // it changes the first. The original iterates over rooms that the listeners of those sockets may change meanwhile.
 'use strict';
 const { RedisAdapter } = require('@socket.io/redis-adapter');
+const { Adapter } = require('./internals.cjs');
 
 const adapterClass = (clients, key) => class extends RedisAdapter {
   #selectsFirst = false;
@@ -15,6 +16,11 @@ const adapterClass = (clients, key) => class extends RedisAdapter {
     const handled = super.onrequest(channel, message);
     this.#selectsFirst = false;
     return handled;
+  }
+
+  /** The original takes one more microtask than the in-memory adapter, which can change the order of two handlers. */
+  fetchSockets(selection) {
+    return selection.flags?.local ? Adapter.prototype.fetchSockets.call(this, selection) : super.fetchSockets(selection);
   }
 
   apply(selection, action) {
