@@ -242,7 +242,7 @@ class Upgrade(Transport, unittest.TestCase):
 
 
 def main():
-    outcome = unittest.main(exit=False, warnings='ignore').result
+    outcome = unittest.main(exit=False, verbosity=2, warnings='ignore').result
     sys.stderr.flush()
     os._exit(not outcome.wasSuccessful())  # the client of a failed test may have a thread that tries to reconnect forever
 

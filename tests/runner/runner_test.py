@@ -14,7 +14,7 @@ HERE = Path(__file__).resolve().parent
 FILES = {
     "cases.mjs": "import test from 'node:test'; test('Runs', () => {}); test('Skips', { skip: true }, () => {});",
     "cases.py": "import unittest\nclass Cases(unittest.TestCase):\n def testRuns(self): pass\n"
-                " def testSkips(self): self.skipTest('')\nunittest.main()\n",
+                " def testSkips(self): self.skipTest('no tool')\nunittest.main(verbosity=2)\n",
     # It stands for a child that reports where ThreadSanitizer would, and whose end no test looks at.
     "race.py": "import os, shlex\noptions = dict(one.split('=') for one in shlex.split(os.environ['TSAN_OPTIONS']))\n"
                "open(options['log_path'] + '.1', 'w').write('SUMMARY: a race')\n",
@@ -66,6 +66,9 @@ def run_summary(suites, test_filter="", sanitizer="", output=""):
 class Summary(unittest.TestCase):
     def test_counts_skipped_cases_and_suites(self):
         self.assertEqual(summary(FRAMEWORKS + 'gossamer_skipped(d "no tool")'), (0, "3 passed, 0 failed, 4 skipped"))
+
+    def test_names_the_reason_of_a_skip_in_python(self):
+        self.assertRegex(run_summary(FRAMEWORKS).stdout, r"skipped: b: testSkips .*: no tool\n")
 
     def test_what_a_filter_leaves_out_is_no_skip(self):
         self.assertEqual(summary(FRAMEWORKS, "Runs"), (0, "3 passed, 0 failed, 0 skipped"))

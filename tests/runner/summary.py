@@ -19,6 +19,7 @@ from xml.etree import ElementTree
 
 GTEST_SKIPS = re.compile(r"^\[  SKIPPED \] (\S+) \(\d+ ms\)", re.MULTILINE)
 TAP_SKIPS = re.compile(r"^ *(?:not )?ok +(?:\d+ - )?(.* # (?:SKIP|TODO)(?! test name does not match).*)", re.MULTILINE)
+UNITTEST_SKIPS = re.compile(r"^(.*) \.\.\. skipped ['\"](.*)['\"]$", re.MULTILINE)  # only with verbosity=2
 COUNTED_SKIPS = re.compile(r"^(?:(?:OK|FAILED) \(.*skipped=|  YOU HAVE (?=\d+ DISABLED))(\d+)", re.MULTILINE)
 NO_CASE = re.compile(r"^(\[  PASSED  \] 0 tests|# pass 0$|Ran 0 tests)", re.MULTILINE)
 
@@ -69,8 +70,9 @@ def excerpt_of(output):
 
 
 def skips_in(output):
-    unnamed = sum(int(count) for count in COUNTED_SKIPS.findall(output))
-    return GTEST_SKIPS.findall(output) + TAP_SKIPS.findall(output) + ["a case"] * unnamed
+    named = [f"{name}: {reason}" for name, reason in UNITTEST_SKIPS.findall(output)]
+    unnamed = sum(int(count) for count in COUNTED_SKIPS.findall(output)) - len(named)
+    return GTEST_SKIPS.findall(output) + TAP_SKIPS.findall(output) + named + ["a case"] * unnamed
 
 
 def outcomes_of(suite):
