@@ -155,8 +155,8 @@ for (const [place, layout] of costlyLayouts) {
         const move = newKey();
         if (socket.connected) socket.emit('hasty', move, () => confirmedMoves.push(move));
       }, 20));
-      await waitFor(() => confirmedMoves.length > 0, 'a move').then(() => retire(leaver, { drainMs: 0 })).then(() => leaver.ended())
-        .finally(() => timers.forEach(clearInterval));
+      await waitFor(() => confirmedMoves.length > 0, 'a move').then(() => retire(leaver, { drainMs: 0 }))
+        .then(() => leaver.ended()).finally(() => timers.forEach(clearInterval));
       const storedMoves = await movesAt(arena, heir, key);
       assert.deepEqual(confirmedMoves.filter((move) => !storedMoves.includes(move)), []);
     });
