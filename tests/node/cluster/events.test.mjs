@@ -238,6 +238,19 @@ describe('two workers', () => {
     assert.deepEqual(await acksAt([owner, sender], client, patience_ms), Array(2).fill([null, [1, 2]]));
   });
 
+  check('a question for a fetched socket also reaches the room of its id', async ({ owner, sender, place }) => {
+    const client = await place(owner);
+    const clients = [client, await place(sender, { ...websocket, rooms: [client.id] })];
+    let questionCount = 0;
+    for (const { socket } of clients) socket.on('asked', (ack) => ack(Boolean(++questionCount)));
+    const answer = await sender.run(async ({ io }, id, ms) => {
+      const socket = (await io.in(id).fetchSockets()).find((member) => member.id === id);
+      return new Promise((resolve) => { socket.timeout(ms).emit('asked', (...args) => resolve(args)); });
+    }, client.id, patience_ms);
+    assert.deepEqual(answer, [null, true]);
+    await waitFor(() => questionCount === 2, 'both questions');
+  });
+
   check('the ack of a fetched socket gets undefined if the event reaches nobody', async ({ owner, sender, place }) => {
     const room = unique('room');
     const client = await place(owner, { ...websocket, rooms: [room] });

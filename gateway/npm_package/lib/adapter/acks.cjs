@@ -69,15 +69,24 @@ function emitWithAck(operator, emit, args) {
   const { adapter, rooms, exceptRooms: except, flags } = operator;
   const event = /** @type {[string, ...unknown[]]} */ (args.slice(0, -1));
   const ack = args.at(-1);
-  if (flags.expectSingleResponse) return askFetchedSocket(operator, event, ack);
-  const localAdapter = Object.assign(Object.create(adapter), { isAlone: true, serverCount: async () => 1 });
+  /** @param {Function} onAnswers */
+  const askOwnClients = (onAnswers) => {
+    const localAdapter = Object.assign(Object.create(adapter), { isAlone: true, serverCount: async () => 1 });
+    emit.call(new operator.constructor(localAdapter, rooms, except, flags), ...event, onAnswers);
+  };
+  if (flags.expectSingleResponse) {
+    // Socket.IO emits to the room of the socket's id, which sockets of this process may have joined.
+    const [id] = /** @type {Set<string>} */ (rooms);
+    if (adapter.rooms.has(id) && !adapter.nsp.sockets.has(id)) askOwnClients(() => {});
+    return askFetchedSocket(operator, event, ack);
+  }
   /** @type {(failure: Error | null, responses: unknown[]) => void} */
   const onOwnAnswers = (failure, responses) => {
     if (!remoteOutcome) return ack.call(operator, failure, responses);
     remoteOutcome.then(({ isComplete, items, missing }) => process.nextTick(() => ack.call(operator,
       failure ?? (isComplete ? null : failureOf(missing)), responses.concat(items.map((item) => unpackArguments(item)[0])))));
   };
-  emit.call(new operator.constructor(localAdapter, rooms, except, flags), ...event, onOwnAnswers);
+  askOwnClients(onOwnAnswers);
   const remoteOutcome = adapter.mayAskRemoteClients(flags) ? askRemoteClients(operator, event, flags.timeout) : undefined;
   return true;
 }

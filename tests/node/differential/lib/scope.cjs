@@ -70,6 +70,9 @@ class Scope {
         peer.timeout(never).emit(event, origin(), ...values,
           (...answer) => seeAnswer(event, peer.id, [...answer, ...droppedFrom(answer)].slice(0, comparedCount)));
       },
+      askRoomOf(peer, event, ...values) {
+        peer.timeout(never).emit(event, origin(), ...values, (error) => seeAnswer(event, peer.id, error));
+      },
     };
   }
 

@@ -25,11 +25,14 @@ export const tickAwaits = ['await null;', 'await Promise.resolve().then(() => {}
 export class Statements {
   #random;
   #isCluster;
+  /** Whether sockets join the rooms of other sockets' ids. */
+  #joinsIds;
   #labelCount = 0;
 
   constructor(random, isCluster) {
     this.#random = random;
     this.#isCluster = isCluster;
+    this.#joinsIds = random.chance(25);
   }
 
   /** @param {Place} place */
@@ -101,7 +104,11 @@ export class Statements {
 
   /** A broadcast to the room often comes directly before or after the change. */
   #changeRooms(place) {
-    const room = this.#random.chance(8) ? 'socket.id' : this.#room();
+    const room = this.#random.weighted([
+      [9, () => this.#room()],
+      [1, () => 'socket.id'],
+      [place.hasEvent && this.#joinsIds ? 8 : 0, () => 'other'],
+    ]);
     const change = this.#random.weighted([
       [2, () => `socket.join(${room});`],
       [1, () => `socket.join([${room}, ${this.#room()}]);`],
@@ -136,6 +143,12 @@ export class Statements {
     return statement(awaitsTurn ? 'await new Promise(setImmediate);' : this.#random.pick(tickAwaits));
   }
 
+  /** With workers, the question goes to the room of the peer's id, and it is open which member's answer counts. */
+  #askPeer(place) {
+    const event = [this.#label('question'), ...this.#values(place, 1)].join(', ');
+    return `${this.#joinsIds && this.#isCluster ? 'askRoomOf' : 'askPeer'}(peer, ${event});`;
+  }
+
   #fetch(place) {
     const isLocal = this.#isCluster ? !place.awaitsWorkers || this.#random.chance(15) : this.#random.chance(15);
     const mayCommand = !this.#isCluster || isLocal || place.commandsWorkers;
@@ -143,7 +156,7 @@ export class Statements {
     const [action, ...furtherLines] = this.#random.weighted([
       [3, () => [`see('fetched', peer.id, peer.rooms, peer.data, peer.handshake.auth.label);`]],
       [!place.emitsLocally || isLocal ? 2 : 0, () => [`peer.emit(${this.#event(place)});`]],
-      [place.asks ? 3 : 0, () => [`askPeer(peer, ${[this.#label('question'), ...this.#values(place, 1)].join(', ')});`]],
+      [place.asks ? 3 : 0, () => [this.#askPeer(place)]],
       [mayCommand && place.changesRooms ? 2 : 0,
         () => [`peer.${this.#random.pick(['join', 'leave'])}(${this.#room()});`, ...afterCommand]],
       [Boolean(mayCommand && place.disconnects), () => [`peer.disconnect(${this.#random.chance(40)});`, ...afterCommand]],
