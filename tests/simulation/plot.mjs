@@ -3,12 +3,6 @@
 
 const panel = { width: 460, height: 340, left: 70, right: 30, top: 44, bottom: 54 };
 const legend_height = 56;
-const styles = {
-  gossamer: { colour: '#0072b2', dash: 'none' },
-  ws: { colour: '#d55e00', dash: '8 4' },
-  uws: { colour: '#00805e', dash: '2 3' },
-  socketioxide: { colour: '#9c4a8b', dash: '10 3 2 3' },
-};
 
 const round = (number) => Number(number.toFixed(1));
 const label = (x, y, words, more = 'text-anchor="middle"') => `<text x="${round(x)}" y="${round(y)}" ${more}>${words}</text>`;
@@ -19,8 +13,8 @@ function curve({ colour, dash }, points) {
   return `<polyline points="${corners}" fill="none" stroke="${colour}" stroke-width="2" stroke-dasharray="${dash}"/>`;
 }
 
-function dot({ colour }, { x, y, is_flawed }) {
-  return `<circle cx="${round(x)}" cy="${round(y)}" r="3.5" fill="${is_flawed ? '#fff' : colour}" stroke="${colour}"/>`;
+function dot({ colour }, { x, y }) {
+  return `<circle cx="${round(x)}" cy="${round(y)}" r="3.5" fill="${colour}" stroke="${colour}"/>`;
 }
 
 /** Maps the range of `values` to the range from `from` to `to`. */
@@ -56,22 +50,21 @@ function panelOf({ title, unit, series, rows }, column, line, x_name) {
     ]),
     ...series.flatMap(({ style }, i) => {
       const points = rows.filter(({ cells }) => cells[i].value > 0)
-        .map(({ x, cells }) => ({ x: xOf(x), y: yOf(cells[i].value), is_flawed: Boolean(cells[i].flaw) }));
+        .map(({ x, cells }) => ({ x: xOf(x), y: yOf(cells[i].value) }));
       return [curve(style, points), ...points.map((point) => dot(style, point))];
     }),
   ];
 }
 
 function legendOf(tables, width, y) {
-  const is_flawed = tables.some(({ rows }) => rows.some(({ cells }) => cells.some((cell) => cell.flaw && cell.value > 0)));
   const { series } = tables[0];
   const step = Math.min(210, width / series.length);
   return [
-    ...series.flatMap(({ style, name, obstacle }, i) => {
+    ...series.flatMap(({ style, name }, i) => {
       const x = width / 2 + (i - series.length / 2) * step + 20;
-      return [curve(style, [{ x, y }, { x: x + 36, y }]), label(x + 44, y + 4, obstacle ? `${name}: not run` : name, '')];
+      return [curve(style, [{ x, y }, { x: x + 36, y }]), label(x + 44, y + 4, name, '')];
     }),
-    label(width / 2, y + 28, `Lower is better. All axes are logarithmic.${is_flawed ? ' Hollow points had errors.' : ''}`),
+    label(width / 2, y + 28, 'Lower is better. All axes are logarithmic.'),
   ];
 }
 
@@ -87,15 +80,4 @@ export function plotOf(tables, { title, x_name, columns = tables.length }) {
     ...legendOf(tables, width, height - legend_height + 12),
     '</svg>\n',
   ].join('\n');
-}
-
-/** Draws the comparison of servers. */
-export function svgOf(tables) {
-  const plotted = tables.map(({ title, unit, servers, rows }) => ({
-    title,
-    unit,
-    series: servers.map((server) => ({ ...server, style: styles[server.key] })),
-    rows: rows.map(({ clients, cells }) => ({ x: clients, cells })),
-  }));
-  return plotOf(plotted, { title: 'Memory and CPU time by the number of clients', x_name: 'clients' });
 }

@@ -3,7 +3,7 @@
 //   simulation --figures scale | node tests/simulation/plot_scale.mjs > docs/scale.svg
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
-import { plotOf } from '../bench/compare/plot.mjs';
+import { plotOf } from './plot.mjs';
 
 const loads = [
   { name: 'mixed', style: { colour: '#1f2328', dash: 'none' } },

@@ -1,11 +1,9 @@
 // The comparison that run.sh starts. Tables go to stdout, and progress to stderr.
-import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { cannotRun, choose, helpList, interleave, requirePrograms, required, runLog, startBenchmark } from '../lib/driver.mjs';
 import * as option from '../lib/options.mjs';
 import { whole } from '../lib/tables.mjs';
-import { svgOf } from './plot.mjs';
 import { connectionsMax, sectionsOf } from './sections.mjs';
 import { makeCertificate, prepareAll, serversOf } from './servers.mjs';
 import { kernelText, markdownOf, tablesOf } from './tables.mjs';
@@ -17,12 +15,11 @@ const sectionsFor = (values) =>
 
 const settings = startBenchmark({
   servers: option.names('', 'of gossamer, ws, uws, socketioxide and redis (all)'),
-  repetitions: option.count(3, 'of the sections cpu, latency, pair and cluster'),
-  'warm-up': option.seconds(0.5, 'of load that is not measured; twice that in scale, four times in latency and pair', 0),
-  seconds: option.seconds(2, 'of measured load; 1.5 times that in scale, twice in latency and pair'),
+  repetitions: option.count(3),
+  'warm-up': option.seconds(0.5, 'of load that is not measured; twice that in crowd, four times in latency', 0),
+  seconds: option.seconds(2, 'of measured load; 1.5 times that in crowd, twice in latency'),
   hold: option.seconds(3, 'for which idle clients stay', 3),
   'max-clients': option.count(10_000_000, 'of any row, as far as the file limit allows', 100),
-  plot: option.file(path.join(option.root, 'docs/comparison.svg'), 'of the section scale'),
   ...option.comparison,
   gossamer: { ...option.comparison.gossamer, meaning: 'the generator' },
   conformance: option.file(path.join(option.root, 'build/release/examples/conformance/conformance'), 'the server'),
@@ -51,25 +48,19 @@ function report(section, runs) {
   const tables = tablesOf(section.loads, section.servers, runsOf);
   for (const table of tables) console.log(`\n${markdownOf(table)}`);
   for (const load of section.loads.filter((one) => one.shows_kernel)) console.log(`\n${kernelText(runsOf(load))}`);
-  const plotted = tables.filter((table) => table.is_plotted);
-  if (plotted.length > 0) {
-    fs.writeFileSync(settings.plot, svgOf(plotted));
-    console.error(`wrote ${settings.plot}`);
-  }
   return tables.every(({ rows }) => rows.every(({ cells }) => cells.every((cell) => !cell.flaw)));
 }
 
 const plan = chosenSections();
 if (plan.length === 0) cannotRun('these servers have none of these rows');
 requirePrograms([settings.gossamer, settings.conformance]);
-required(() => fs.accessSync(path.dirname(settings.plot), fs.constants.W_OK));
 const { runs, record } = runLog(settings.raw);
 const certificate = required(makeCertificate);
 console.log(`${os.cpus()[0].model}, at most ${whole(file_limit)} open files a process.\n`);
 console.log(prepareAll([...new Set(plan.flatMap((section) => section.servers))]));
 for (const section of plan) {
   for (const load of section.loads) {
-    await interleave(section.servers.filter((server) => !server.obstacle), section, async (server, progress) => {
+    await interleave(section.servers.filter((server) => !server.obstacle), settings, async (server, progress) => {
       console.error(`${load.key}, ${server.name}, ${progress}`);
       const run = await trial(server, load, { generator: settings.gossamer, certificate });
       if (run.flaws.length > 0) console.error(`  ${run.flaws.join(', ')}\n  ${run.command ?? ''}`);

@@ -1,4 +1,4 @@
-// What the comparisons of redis.sh and ../http have in common. The servers run on CPU 0, and the clients on that of this process.
+// What the benchmarks of ../http have in common. The servers run on CPU 0, and the clients on that of this process.
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readVariable } from '../lib/driver.mjs';

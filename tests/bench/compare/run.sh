@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares gossamer with other Socket.IO servers: prints Markdown tables and writes a plot. See --help and README.md.
+# Compares gossamer with other Socket.IO servers, and prints Markdown tables. See --help and README.md.
 set -euo pipefail
 here=$(dirname "$0")
 exec "$here/start.sh" "$here/main.mjs" "$@"

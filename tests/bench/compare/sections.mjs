@@ -6,7 +6,6 @@ const spare_files = 1000; // for all that is not a client
 const descriptor_rules = fs.readFileSync(new URL('../../../gateway/http/descriptor_share.hpp', import.meta.url), 'utf8');
 // gossamer closes connections beyond this share of the file limit.
 const clients_share = 1 - 1 / Number(/descriptors_per_spare = (\d+);/.exec(descriptor_rules)[1]);
-const scale_deliveries = 20_000; // a second, whatever the number of clients
 
 const cpu = (result) => result.server?.cpu_us_per_unit;
 const bytes = (result) => result.server?.bytes_per_client;
@@ -27,7 +26,7 @@ function memorySection({ most, hold }) {
   });
   const clients = Math.min(10_000, most);
   return {
-    key: 'memory', servers: 'single', repetitions: 1,
+    key: 'memory', servers: 'single',
     loads: [
       load('idle', 'WebSocket', clients, { shows_kernel: true }),
       load('idle-polling', 'polling', Math.min(5000, Math.floor(most / 2)), { transport: 'polling' }),
@@ -37,7 +36,7 @@ function memorySection({ most, hold }) {
   };
 }
 
-function cpuSection({ most, repetitions }) {
+function cpuSection({ most, warm_up, seconds }) {
   const table = { title: 'CPU time of one server per operation, us', unit: 'us' };
   const load = (key, label, scenario, clients, more) => ({
     key, scenario, clients, ...more, rows: [{ table, label, figure: cpu }],
@@ -46,19 +45,16 @@ function cpuSection({ most, repetitions }) {
   const echo = (key, how, more) => (
     load(key, `echo${how}, 100 clients, 10 in flight`, 'echo', 100, { args: ['--in-flight', 10], ...more }));
   const churn = (key, how, more) => load(key, `connect and leave${how}, 20 at a time`, 'churn', 20, more);
-  const broadcast = (in_flight) => load(`broadcast-${in_flight}`,
-    `delivery, broadcast to ${whole(crowd)}, ${in_flight} in flight`, 'broadcast', crowd, { args: ['--in-flight', in_flight] });
-  const others = (in_flight) => load(`others-${in_flight}`,
-    `delivery, \`socket.broadcast.emit\` to ${whole(crowd)}, ${in_flight} in flight`, 'broadcast', crowd,
-    { args: ['--event', 'others', '--in-flight', in_flight] });
+  const broadcast = (key, method, args) => load(key,
+    `delivery, \`${method}\` to ${whole(crowd)}, 8 in flight`, 'broadcast', crowd, { args: [...args, '--in-flight', 8] });
   return {
-    key: 'cpu', servers: 'single', repetitions,
+    key: 'cpu', servers: 'single',
     loads: [
       echo('echo', ''),
-      broadcast(8),
-      broadcast(1),
-      others(8),
-      others(1),
+      broadcast('broadcast', 'io.emit', []),
+      broadcast('others', 'socket.broadcast.emit', ['--event', 'others']),
+      load('crowd', `delivery, one broadcast a second to ${whole(most)}`, 'broadcast', most,
+        { args: ['--rate', 1], warm_up: 2 * warm_up, seconds: 1.5 * seconds }),
       load('rooms', `delivery, ${whole(crowd)} clients in rooms of 10, 1 in flight`, 'rooms', crowd),
       churn('churn', ''),
       churn('churn-upgrade', ' with polling, then upgrade', { transport: 'upgrade' }),
@@ -70,22 +66,7 @@ function cpuSection({ most, repetitions }) {
   };
 }
 
-function scaleSection({ most, warm_up, seconds }) {
-  const memory_table = { title: 'Resident bytes per client, under broadcasts', unit: 'bytes', is_plotted: true };
-  const cpu_table = { title: 'CPU time per delivery of a broadcast, us', unit: 'us', is_plotted: true };
-  const load = (clients) => {
-    const row = { label: `${whole(clients)} clients`, clients };
-    return {
-      key: `scale-${clients}`, scenario: 'broadcast', clients, args: ['--rate', Math.min(20, scale_deliveries / clients)],
-      warm_up: 2 * warm_up, seconds: 1.5 * seconds, // the largest step has about one broadcast a second
-      rows: [{ ...row, table: memory_table, figure: bytes }, { ...row, table: cpu_table, figure: cpu }],
-    };
-  };
-  const steps = [...[1000, 2000, 5000, 10_000].filter((clients) => clients < most), most];
-  return { key: 'scale', servers: 'single', repetitions: 1, loads: steps.map(load) };
-}
-
-function clusterSection({ most, repetitions }) {
+function clusterSection({ most }) {
   const clients = Math.min(1000, most);
   const table = { title: `Three nodes, ${whole(clients)} default clients`, unit: 'us' };
   const loads = (scenario, label, in_flight, rate) => [
@@ -100,34 +81,32 @@ function clusterSection({ most, repetitions }) {
     },
   ].map((load) => ({ ...load, scenario, clients, transport: 'upgrade' }));
   return {
-    key: 'cluster', servers: 'cluster', repetitions,
+    key: 'cluster', servers: 'cluster',
     loads: [...loads('broadcast', 'broadcast', 8, 20), ...loads('rooms', 'rooms of 10', 1, 500)],
   };
 }
 
-/** The sections `latency` and `pair` have the same loads, so the difference between their tables is the hop. */
-const latencySection = (key, servers, title) => ({ most, repetitions, warm_up, seconds }) => {
+function latencySection({ most, warm_up, seconds }) {
   const clients = Math.min(1000, most);
-  const table = { title: `${title}, ${whole(clients)} clients at a fixed rate`, unit: 'ms' };
+  const table = { title: `One node, ${whole(clients)} clients at a fixed rate`, unit: 'ms' };
   const load = (name, label, scenario, rate, args) => ({
-    key: `${key}-${name}`, scenario, clients, args: ['--rate', rate, ...args],
+    key: `latency-${name}`, scenario, clients, args: ['--rate', rate, ...args],
     warm_up: 4 * warm_up, seconds: 2 * seconds, // A percentile needs many events, and shows what a JIT compiler still does.
     rows: ['p50', 'p99'].map((which) => (
       { table, label: `${label}, ${whole(rate)} events a second: latency ${which}, ms`, figure: latency(`${which}_ms`) })),
   });
   return {
-    key, servers, repetitions,
+    key: 'latency', servers: 'single',
     loads: [
       load('rooms', 'rooms of 10', 'rooms', 500, []),
       load('others', '`socket.broadcast.emit`', 'broadcast', 20, ['--event', 'others']),
     ],
   };
-};
+}
 
 /** Memory comes first: the closed connections of other loads would blur the kernel's share. */
 export function sectionsOf(settings) {
   const usual = { transport: 'websocket', args: [], warm_up: settings.warm_up, seconds: settings.seconds };
-  const latencySections = [latencySection('latency', 'single', 'One node'), latencySection('pair', 'pair', 'Two nodes')];
-  return [memorySection, cpuSection, scaleSection, ...latencySections, clusterSection].map((make) => make(settings))
+  return [memorySection, cpuSection, latencySection, clusterSection].map((make) => make(settings))
     .map((section) => ({ ...section, loads: section.loads.map((load) => ({ ...usual, ...load })) }));
 }

@@ -114,7 +114,7 @@ const nodeCluster = (nodes) => async (run) => {
   return nodes.map((i) => first + i);
 };
 
-/** `single`, `pair` and `cluster` list the columns of the tables, gossamer first. `--servers` chooses by `key`. */
+/** `single` and `cluster` list the columns of the tables, gossamer first. `--servers` chooses by `key`. */
 export function serversOf(conformance) {
   const ours = [[conformance], { PROFILE: 'load', LANES: '1', HOST: '127.0.0.1' }];
   const gossamer = { key: 'gossamer', name: 'gossamer', prepare: () => 'one lane' };
@@ -129,7 +129,6 @@ export function serversOf(conformance) {
         start: alone([path.join(cargo_target, 'release/socketioxide-peer')]),
       },
     ],
-    pair: [{ ...gossamer, start: gossamerCluster([0, 1], ...ours) }, { ...redis, start: nodeCluster([0, 1]) }],
     cluster: [
       { ...gossamer, start: gossamerCluster([0, 1, 2], ...ours), bench_args: ['--round-robin'] },
       { ...redis, start: nodeCluster([0, 1, 2]) },

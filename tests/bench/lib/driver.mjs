@@ -62,13 +62,13 @@ export function startBenchmark(options, { operands = '', help, programVariable }
 }
 
 /**
- * Returns the items with these keys. Without keys, it returns all that are not extra.
- * @type {<T extends {key: string, is_extra?: boolean}>(items: T[], keys: string[], noun: string) => T[]}
+ * Returns the items with these keys. Without keys, it returns all.
+ * @type {<T extends {key: string}>(items: T[], keys: string[], noun: string) => T[]}
  */
 export function choose(items, keys, noun) {
   const unknown = keys.find((key) => !items.some((item) => item.key === key));
   if (unknown !== undefined) cannotRun(`there is no ${noun} "${unknown}": see --help`);
-  return items.filter((item) => (keys.length === 0 ? !item.is_extra : keys.includes(item.key)));
+  return items.filter((item) => keys.length === 0 || keys.includes(item.key));
 }
 
 /**

@@ -5,19 +5,19 @@ import * as option from '../../lib/options.mjs';
 import { makeCertificate, nodeVersions, prepareAll, prepareNodeCluster, versionOf } from '../servers.mjs';
 import { rowsOf } from './rows.mjs';
 import { serversOf } from './servers.mjs';
-import { markdownOf, outcomeText } from './table.mjs';
+import { markdownOf, outcomeText, summaryOf } from './table.mjs';
 import { trial } from './trial.mjs';
 
 const settings = startBenchmark({
   servers: option.names('', 'of ws, uws and gossamer (all)'),
-  repetitions: option.count(3),
+  repetitions: option.count(5),
   'warm-up': option.seconds(1, 'the least load that is not measured; 3 times that in workers, 4 times in connect', 0),
   seconds: option.count(2, 'whole seconds of measured load; twice that in connect'),
   'max-clients': option.count(5000, 'of any row', 10),
   ...option.nodeApplication,
 }, {
   operands: '[ROW...]',
-  help: (values) => helpList('Rows', rowsOf(values).map((row) => [row.key, row.label + (row.is_extra ? ' (if named)' : '')])),
+  help: (values) => helpList('Rows', rowsOf(values).map((row) => [row.key, row.label])),
 });
 const { repetitions, warm_up, seconds, max_clients, node_flags } = settings;
 const generator = settings.generator || settings.gossamer;
@@ -45,5 +45,5 @@ for (const row of rows) {
   });
 }
 if (runs.length === 0) cannotRun('none of these servers can run these rows');
-console.log(`\n${markdownOf(rows, servers, runs)}`);
+console.log(`\n${markdownOf(rows, servers, runs)}\n\n${summaryOf(rows, servers, runs)}`);
 if (runs.some((run) => run.flaw) || servers.some((server) => server.obstacle)) process.exitCode = 1;

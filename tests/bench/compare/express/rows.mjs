@@ -2,9 +2,9 @@
 import { whole } from '../../lib/tables.mjs';
 
 const cpu = { main: 'main thread, us', total: 'total, us' };
-const memory = { growth: 'growth, kB', whole: 'whole PSS, kB' };
+const memory = { growth: 'growth, kB' };
 
-/** `receivers` is the number of deliveries that each sent event must cause. An `is_extra` row runs only if it is named. */
+/** `receivers` is the number of deliveries that each sent event must cause. */
 export function rowsOf({ max_clients, warm_up, seconds }) {
   const [few, crowd, many] = [100, 1000, 5000].map((clients) => Math.min(clients, Math.floor(max_clients / 10) * 10));
   const echo = { scenario: 'echo', clients: few, receivers: 1 };
@@ -12,29 +12,21 @@ export function rowsOf({ max_clients, warm_up, seconds }) {
   const idle = { scenario: 'idle', clients: many, figures: memory };
   return [
     {
-      key: 'broadcast', label: `delivery, \`socket.broadcast\` to ${whole(crowd)}`,
+      key: 'broadcast', label: `a delivery of \`socket.broadcast\` to ${whole(crowd)}`,
       scenario: 'broadcast', clients: crowd, receivers: crowd, args: ['--in-flight', 8],
     },
-    { ...rooms, key: 'rooms', label: 'delivery, rooms of 10' },
-    { ...echo, key: 'echo', label: 'echo, 10 in flight', args: ['--in-flight', 10] },
+    { ...rooms, key: 'rooms', label: 'a delivery in rooms of 10' },
+    { ...echo, key: 'echo', label: 'an echo, with 10 in flight', args: ['--in-flight', 10] },
     {
-      key: 'connect', label: 'polling connect, upgrade, leave',
+      key: 'connect', label: 'a default client\'s connect, upgrade and leave',
       scenario: 'churn', clients: few, transport: 'upgrade', warm_up: 4 * warm_up, seconds: 2 * seconds,
     },
-    { ...idle, key: 'memory', label: `memory per client, ${whole(many)} WebSocket clients` },
     {
-      ...idle, key: 'memory-upgrade', label: `memory per client, ${whole(many)} default clients`,
-      transport: 'upgrade', is_extra: true,
-    },
-    {
-      ...rooms, key: 'workers', label: 'delivery, rooms of 10, three workers (ws: sticky, Redis)',
+      ...rooms, key: 'workers', label: 'a delivery in rooms of 10 on three workers; ws has sticky sessions and Redis',
       workers: 3, transport: 'upgrade', warm_up: 3 * warm_up,
     },
-    { ...echo, key: 'echo-rate', label: 'echo, 2,000 a second', args: ['--rate', 2000] },
-    { ...rooms, key: 'rooms-tls', label: 'delivery, rooms of 10, HTTPS', tls: 'X25519' },
-    {
-      ...rooms, key: 'workers-tls', label: 'delivery, rooms of 10, HTTPS, three workers (ws: sticky, Redis)',
-      workers: 3, transport: 'upgrade', warm_up: 3 * warm_up, tls: 'X25519',
-    },
+    { ...echo, key: 'echo-rate', label: 'sparse traffic: an echo, at 2,000 a second', args: ['--rate', 2000] },
+    { ...rooms, key: 'rooms-tls', label: 'a delivery in rooms of 10, with HTTPS in Node.js', tls: 'X25519' },
+    { ...idle, key: 'memory', label: `kB that each of ${whole(many)} clients adds to all processes` },
   ].map((row) => ({ transport: 'websocket', args: [], figures: cpu, warm_up, seconds, ...row }));
 }

@@ -28,12 +28,27 @@ function ratioText(ratio) {
   return ratio > 0.5 ? ratio.toFixed(2) : `1/${threeDigits(1 / ratio)}`;
 }
 
+const runsOf = (runs, row, server) => runs.filter((run) => run.row === row.key && run.server === server.key);
+
+/** The table of docs/performance.md. A cell has the medians of all figures of its row. */
+export function summaryOf(rows, servers, runs) {
+  const body = rows.map((row) => {
+    const cells = Object.fromEntries(servers.map((server) => (
+      [server.key, Object.keys(row.figures).map((figure) => cellOf(server, runsOf(runs, row, server), figure))])));
+    const medians = Object.values(cells).map((list) => (
+      list.every(({ values }) => values) ? list.map(({ values }) => threeDigits(median(values))).join(' / ') : list[0].text));
+    const ratios = Object.keys(row.figures).map((_, i) => ratioOf(cells.gossamer?.[i], cells.ws?.[i]));
+    const textOf = (ratio) => (ratio > 1 ? `**${ratio.toFixed(2)}**` : ratio.toPrecision(2));
+    return [row.label, ...medians, ratios.every(Boolean) ? ratios.map(textOf).join(' / ') : '-'];
+  });
+  return markdownTable(['Express application', ...servers.map(({ name }) => name), 'gossamer / ws'], body);
+}
+
 export function markdownOf(rows, servers, runs) {
   const others = servers.filter(({ key }) => key !== 'gossamer');
   const head = ['Workload', 'Figure', ...servers.map(({ name }) => name), ...others.map(({ name }) => `gossamer / ${name}`)];
   const body = rows.flatMap((row) => Object.entries(row.figures).map(([figure, title], i) => {
-    const runsOf = (server) => runs.filter((run) => run.row === row.key && run.server === server.key);
-    const cells = Object.fromEntries(servers.map((server) => [server.key, cellOf(server, runsOf(server), figure)]));
+    const cells = Object.fromEntries(servers.map((server) => [server.key, cellOf(server, runsOf(runs, row, server), figure)]));
     return [
       i === 0 ? row.label : '', title, ...Object.values(cells).map(({ text }) => text),
       ...others.map(({ key }) => ratioText(ratioOf(cells.gossamer, cells[key]))),

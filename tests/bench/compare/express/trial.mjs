@@ -11,7 +11,7 @@ const release_ms = 300;
 
 function memoryOf(pids) {
   const kilobytes = (field) => sum(pids.map((pid) => memoryBytes(pid, field, 'smaps_rollup'))) / 1000;
-  return { whole: kilobytes('Pss'), data: kilobytes('Pss_Anon') + kilobytes('Pss_Shmem') };
+  return kilobytes('Pss_Anon') + kilobytes('Pss_Shmem');
 }
 
 /** Runs the generator, and throws unless all has arrived. Calls `onSample` for each of its samples after the warm-up. */
@@ -48,7 +48,7 @@ async function measureMemory(row, stage) {
   });
   const after = readings[row.seconds]; // A later reading may coincide with the clients' leaving.
   assert.ok(after, 'samples of the generator are missing');
-  const figures = { growth: (after.data - before.data) / row.clients, whole: after.whole / row.clients };
+  const figures = { growth: (after - before) / row.clients };
   return { figures, before, after, result };
 }
 
