@@ -73,6 +73,7 @@ const facts = {
     const isClosingClients = state.signalPhase === 'finishing' && allSessions().length > 0;
     return isClosingClients || countBusyClients() > 0 || servingIntegrations().some(({ carriedCount }) => carriedCount > 0);
   },
+  get hasBusyClients() { return countBusyClients() > 0; },
   get hasPollingClients() { return allSessions().some(({ isPolling }) => isPolling); },
   get listensForSigterm() { return hasListener('SIGTERM'); },
   get listensForSigint() { return hasListener('SIGINT'); },

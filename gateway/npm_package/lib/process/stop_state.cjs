@@ -26,6 +26,7 @@ const timeouts = require('../base/timeouts.cjs');
  * @property {boolean} hasIdleProxies is true if a proxy may send a further request on one of its connections
  * @property {boolean} hasRequests
  * @property {boolean} hasClients is true while a client is connected, has work, or passes through this process
+ * @property {boolean} hasBusyClients is true while a client has work
  * @property {boolean} hasPollingClients
  * @property {boolean} listensForSigterm is true if the application does
  * @property {boolean} listensForSigint
@@ -122,7 +123,10 @@ class StopState {
         // The clients of the remaining keys would begin work until the exit, which would cut it.
         return this.#endsKeys ? this.#enter('pausing', now, 'pauseKeys') : this.#enter('retired', now, 'reportCuts', 'retired');
       }
-      case 'pausing': return facts.isDraining ? [] : this.#enter('retired', now, 'reportCuts', 'retired');
+      case 'pausing': {
+        const isAwaited = facts.isDraining || (facts.hasBusyClients && ageMs < timeouts.pausedWorkMs);
+        return isAwaited ? [] : this.#enter('retired', now, 'reportCuts', 'retired');
+      }
       default: return [];
     }
   }
