@@ -2,6 +2,7 @@
 // says that sentence.
 // clang-format off
 #include <boost/describe.hpp>
+#include <caf/event_based_actor.hpp>
 
 #include <gossamer/actors.hpp>
 #include <gossamer/server.hpp>
