@@ -40,17 +40,15 @@ async function askRemoteClients({ adapter, rooms, exceptRooms: except, flags }, 
 }
 
 /**
- * Emits to a socket from `fetchSockets`. The ack is called as for a local socket: with all arguments, and with an error in
+ * Emits to a socket of another process from `fetchSockets`. The ack is called as for a local socket: with all arguments, and with an error in
  * front of them only if the emit has a timeout.
  * @param {OwnOperator} operator
  * @param {[string, ...unknown[]]} event
  * @param {Function} ack
  */
 function askFetchedSocket(operator, event, ack) {
-  const { adapter, rooms, flags: { timeout } } = operator;
+  const { timeout } = operator.flags;
   const hasTimeout = timeout !== undefined;
-  const localSocket = adapter.nsp.sockets.get(/** @type {string} */ (rooms.values().next().value));
-  if (localSocket) return (hasTimeout ? localSocket.timeout(timeout) : localSocket).emit(...event, ack);
   const outcome = askRemoteClients(operator, event, timeout ?? Infinity);
   outcome.then(({ isComplete, items: [answer], missing }) => process.nextTick(() => {
     const args = answer ? unpackArguments(answer) : [undefined]; // Socket.IO passes this if the event reaches nobody.
@@ -75,9 +73,11 @@ function emitWithAck(operator, emit, args) {
     emit.call(new operator.constructor(localAdapter, rooms, except, flags), ...event, onAnswers);
   };
   if (flags.expectSingleResponse) {
-    // Socket.IO emits to the room of the socket's id, which sockets of this process may have joined.
     const [id] = /** @type {Set<string>} */ (rooms);
-    if (adapter.rooms.has(id) && !adapter.nsp.sockets.has(id)) askOwnClients(() => {});
+    const socket = adapter.nsp.sockets.get(id);
+    if (socket) return (flags.timeout === undefined ? socket : socket.timeout(flags.timeout)).emit(...event, ack);
+    // Socket.IO emits to the room of the socket's id, which sockets of this process may have joined.
+    if (adapter.rooms.has(id)) askOwnClients(() => {});
     return askFetchedSocket(operator, event, ack);
   }
   /** @type {(failure: Error | null, responses: unknown[]) => void} */
