@@ -159,19 +159,26 @@ describe('drains', { concurrency }, () => {
   ]) {
     it(`${name} ends a game with one warning`, alone({ ...retiring, affinity }, async (arena, leaver, stayer) => {
       await arena.guest(stayer, leaver);
-      await keyAt(leaver);
+      await release(leaver, await keyAt(leaver));
       await end(leaver);
       assert.equal(await arena.exitOf(leaver), 'SIGTERM');
       assert.match(await waitFor(() => logOf(leaver), 'the warning'), /^.* in 1 of its keys.* drainMs.* save\n$/);
     }));
   }
 
-  it('a game without clients ends with a warning if has confirms it', alone(retiring, async (arena, leaver) => {
-    const [key] = [await keyAt(leaver, ['move']), await keyAt(leaver)];
-    await leaver.run(({ attach, io, games }) => void attach(io, { affinity: { has: (key) => games.has(key) } }));
-    await retire(leaver, { drainMs: 0 });
-    assert.match(await waitFor(() => logOf(leaver), 'the warning'), new RegExp(` in 1 of its keys, such as "${key}"`));
-  }));
+  for (const [name, count, setRule] of [
+    ['without has', 2, () => {}],
+    ['if has confirms it', 1, ({ attach, io, games }) => void attach(io, { affinity: { has: (key) => games.has(key) } })],
+    ['if has answers late', 2, ({ attach, io, games }) => void attach(io, { affinity: { has: async (key) => games.has(key) } })],
+    ['if has throws', 2, ({ attach, io, games }) => void attach(io, { affinity: { has: (key) => games.missing(key) } })],
+  ]) {
+    it(`a game without clients ends with a warning ${name}`, alone(retiring, async (arena, leaver) => {
+      const [key] = [await keyAt(leaver, ['move']), await keyAt(leaver)];
+      await leaver.run(setRule);
+      await retire(leaver, { drainMs: 0 });
+      await waitFor(() => logOf(leaver).includes(` in ${count} of its keys, such as "${key}"`), 'the warning');
+    }));
+  }
 });
 
 describe('retirement', { concurrency }, () => {

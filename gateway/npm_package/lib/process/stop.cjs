@@ -71,7 +71,7 @@ const facts = {
   get hasRequests() { return listeners.hasRequests || countTunnels() > 0; },
   get hasClients() {
     const isClosingClients = state.signalPhase === 'finishing' && allSessions().length > 0;
-    return isClosingClients || countBusyClients() > 0 || servingIntegrations().some(({ carriedCount }) => carriedCount > 0);
+    return isClosingClients || facts.hasBusyClients || servingIntegrations().some(({ carriedCount }) => carriedCount > 0);
   },
   get hasBusyClients() { return countBusyClients() > 0; },
   get hasPollingClients() { return allSessions().some(({ isPolling }) => isPolling); },

@@ -107,7 +107,7 @@ class KeyLife {
   }
 
   /** True if the key stays unless the application says that it has no state. */
-  get #presumesState() {
+  get presumesState() {
     return this.isUsed && !this.isReleased;
   }
 
@@ -198,7 +198,7 @@ class KeyLife {
       this.checkAt = now + 1;
       return nothing;
     }
-    if (!this.#presumesState && !this.#rules.has) return this.#end('free');
+    if (!this.presumesState && !this.#rules.has) return this.#end('free');
     const mayHaveRematch = this.isUsed && this.isReleased;
     if (mayHaveRematch && this.question !== 0) return this.#use(now);
     this.question = ++this.#questionCount;
@@ -211,7 +211,7 @@ class KeyLife {
   #onAnswer(hasState, now) {
     this.question = 0;
     if (hasState === false) return this.#end('free');
-    return (hasState ?? this.isUsed) && !this.#presumesState ? this.#use(now) : nothing;
+    return (hasState ?? this.isUsed) && !this.presumesState ? this.#use(now) : nothing;
   }
 }
 

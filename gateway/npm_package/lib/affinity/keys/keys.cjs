@@ -276,11 +276,16 @@ class Keys {
     return rules.has?.(applicationKey(rules, key));
   }
 
-  /** @param {HeldKey} entry A late answer or a failure of the rule counts as no. The key's own checks report failures. */
-  hasStateNow({ key }) {
-    let result;
-    new Promise((resolve) => resolve(result = this.hasState(key))).catch(() => {});
-    return result === true;
+  /** @param {HeldKey} entry Unless the rule `has` answers at once, a used key has state until it is released. */
+  mayHaveState({ key, life }) {
+    try {
+      const result = this.hasState(key);
+      if (typeof result === 'boolean') return result;
+      Promise.resolve(result).catch(() => {});
+    } catch {
+      // The key's own checks report the failures of the rule.
+    }
+    return life.presumesState;
   }
 
   onSecond() {

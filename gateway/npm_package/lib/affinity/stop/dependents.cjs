@@ -231,10 +231,10 @@ class Dependents {
     return [...keys.held.values()].filter((entry) => keys.isAttended(entry) && this.#isLive(entry)).length;
   }
 
-  /** The keys that have clients now, or whose state the rule `has` confirms at once. */
+  /** The keys that have clients now, or may have state. */
   get endingKeys() {
     const { keys } = this.#affinity;
-    return [...keys.held.values()].filter((entry) => this.#isLive(entry) && (entry.members.size > 0 || keys.hasStateNow(entry)));
+    return [...keys.held.values()].filter((entry) => this.#isLive(entry) && (entry.members.size > 0 || keys.mayHaveState(entry)));
   }
 
   /** The clients whose carrier this worker is. */

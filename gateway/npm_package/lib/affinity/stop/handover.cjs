@@ -133,8 +133,8 @@ class Handover {
       .filter((entry) => !this.#endingEntries.has(entry) && !this.#reportedProblems.has(entry));
     for (const entry of entries) this.#endingEntries.add(entry);
     if (entries.length === 0) return;
-    warn('keys_ended', `this worker stops with clients or state in ${entries.length} of its keys, such as `
-      + `${JSON.stringify(entries[0].key)}, so their state ends. Let them finish with drainMs, or hand them over with save`);
+    warn('keys_ended', `this worker stops with clients or an unreleased game in ${entries.length} of its keys, such as `
+      + `${JSON.stringify(entries[0].key)}, so their state ends. Let them finish with drainMs, or keep them with load or save`);
   }
 
   /**
