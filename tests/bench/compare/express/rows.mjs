@@ -12,7 +12,7 @@ export function rowsOf({ max_clients, warm_up, seconds }) {
   const idle = { scenario: 'idle', clients: many, figures: memory };
   return [
     {
-      key: 'broadcast', label: `a delivery of \`socket.broadcast\` to ${whole(crowd)}`,
+      key: 'broadcast', label: `a delivery of \`socket.broadcast\` to ${whole(crowd)}, with 8 in flight`,
       scenario: 'broadcast', clients: crowd, receivers: crowd, args: ['--in-flight', 8],
     },
     { ...rooms, key: 'rooms', label: 'a delivery in rooms of 10' },
