@@ -40,8 +40,8 @@ async function askRemoteClients({ adapter, rooms, exceptRooms: except, flags }, 
 }
 
 /**
- * Emits to a socket of another process from `fetchSockets`. The ack is called as for a local socket: with all arguments, and with an error in
- * front of them only if the emit has a timeout.
+ * Emits to another process's socket from `fetchSockets`. The ack is called as for a local socket: with all arguments, and with
+ * an error in front of them only if the emit has a timeout.
  * @param {OwnOperator} operator
  * @param {[string, ...unknown[]]} event
  * @param {Function} ack
