@@ -62,10 +62,11 @@ export interface AffinityRules<OwnKey extends Key = string> {
   has?(key: OwnKey): boolean | PromiseLike<boolean>;
   /**
    * Reads a key's state from your storage, and replaces any copy in your variables. It runs when this worker takes the key,
-   * before its first traffic, and again if it is named after `release`. It is skipped after `restore`, and for keys from `sent`
-   * and `response`. It precedes your checks, so it must create nothing. If it fails or takes 10 s, the traffic is refused.
+   * before its first traffic, and again if it has traffic after `release`. It is skipped after `restore`, and for keys from
+   * `sent` and `response`. It precedes your checks, so it must create nothing. If it fails or takes 10 s, the traffic is refused.
+   * In the second case, `signal` is aborted, and the rule must change no variable any more.
    */
-  load?(key: OwnKey): unknown;
+  load?(key: OwnKey, signal: AbortSignal): unknown;
   /**
    * Returns a key's state of up to 32 MiB when its worker stops, or `undefined` if it has none. It may be async, and must delete
    * nothing. Maps, sets, dates and binary data arrive, but classes, functions, sockets and timers do not. A method `toJSON`

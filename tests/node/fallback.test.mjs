@@ -32,10 +32,30 @@ const application = `
   server.listen(0, '127.0.0.1', () => console.log('listening http://127.0.0.1:' + server.address().port));`;
 const websocket = { transports: ['websocket'] };
 
+/** The middleware drops the game if the client asks for that, as if its last player had left just then. */
+const storingApplication = `
+  const server = require('node:http').createServer();
+  const io = new (require('socket.io').Server)(server);
+  const games = new Map();
+  const gossamer = require('socket.io-gossamer').attach(io, { affinity: {
+    connect: (namespace, auth) => auth.game,
+    event: (name, key) => name === 'read' && key,
+    load: (key) => require('node:timers/promises').setTimeout(5).then(() => games.set(key, 'stored')),
+  } });
+  const drop = () => games.delete('game') && gossamer.release('game');
+  const pass = (drops, next) => setImmediate(() => (drops && drop(), next()));
+  io.use((socket, next) => pass(socket.handshake.auth.drops, next)).on('connection', (socket) => {
+    const firstGame = games.get('game');
+    if (socket.handshake.auth.checksEvents) socket.use(([, , drops], next) => pass(drops === true, next));
+    socket.on('drop', drop).on('first', (ack) => ack(firstGame)).on('read', (...args) => args.pop()(games.get('game')));
+  });
+  server.listen(0, '127.0.0.1', () => console.log('listening http://127.0.0.1:' + server.address().port));`;
+
 function start(t, platform, args = ['app.cjs'], env = {}) {
   const files = {
     'platform.cjs': `Object.defineProperty(process, 'platform', { value: '${platform}' });`,
     'app.cjs': application,
+    'storing.cjs': storingApplication,
     'primary.cjs': 'const cluster = require("cluster"); cluster.setupPrimary({ exec: "app.cjs" }); cluster.fork();',
   };
   const programVariables = platform === 'linux' ? {} : { GOSSAMER_PROGRAM: 'missing' };
@@ -96,6 +116,24 @@ it('the rule has frees the idle keys without state', (t) => Promise.all(['linux'
   })`);
   assert.deepEqual(keys, ['busy', 'live']);
 })));
+
+for (const platform of ['linux', 'darwin']) {
+  it(`on ${platform}, a handler finds its game although that is released after the load`, async (t) => {
+    const url = await urlOf(start(t, platform, ['storing.cjs']));
+    const connect = (auth) => connected(t, url, { ...websocket, auth: { game: 'game', ...auth } });
+    assert.equal(await ask(await connect({ drops: true }), 'first'), 'stored');
+    assert.equal(await ask(await connect({ checksEvents: true }), 'read', 'game', true), 'stored');
+    const socket = await connect();
+    for (const key of ['game', null]) {
+      // One write makes the events arrive together.
+      const stream = socket.io.engine.transport.ws._socket;
+      stream.cork();
+      const answers = Promise.all([1, 2, 3].map(() => ask(socket.emit('drop'), 'read', key)));
+      setImmediate(() => stream.uncork());
+      assert.deepEqual(await answers, ['stored', 'stored', 'stored']);
+    }
+  });
+}
 
 const clusterSetups = {
   'a process with the variables of a cluster': ['app.cjs', { GOSSAMER_CLUSTER_LISTEN: '127.0.0.1:0' }, /Linux.*joins no cluster/],

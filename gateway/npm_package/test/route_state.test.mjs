@@ -9,6 +9,7 @@ class Driver {
   state = new RouteState();
   now = 0;
   isPaused = false;
+  needsLoad = false;
   ruleReadsSocket = false;
   hasListener = true;
   served = new Set(['near']);
@@ -37,7 +38,9 @@ class Driver {
     else if (verb === 'findHolder') input.holder = 'other';
     else if (verb === 'awaitDispatch') state.onDispatched(state.deliveredCount);
     else this.effects.push([verb, ['deliver', 'drop', 'skip'].includes(verb) ? input : undefined]);
+    if (verb === 'load') this.needsLoad = false;
     if (verb === 'deliver') {
+      assert.ok(!this.needsLoad || input.kind !== 'event' || input.key);
       const isSecondConnect = input.kind === 'connect' && state.hasSocket;
       assert.ok(!this.isPaused && (!input.ruleKey || isSecondConnect || this.isServed(input.ruleKey)));
       state.onDelivered(input);
@@ -91,6 +94,7 @@ for (const [name, steps, expected] of [
     'deliver1 deliver2 move send3 send4 passOn5 rest'],
   ['a packet that has waited is checked again', 'connect admit flip:isPaused event:near swap:near flip:isPaused',
     'deliver1 move rest'],
+  ['an event without a key waits for a load', 'connect admit flip:needsLoad ack event', 'deliver1 deliver2 load deliver3 rest'],
   ['a key that comes here cancels a move', 'connect admit begin:middleware event:far swap:far', 'deliver1 deliver2 rest'],
   ['a move waits for middleware', 'connect admit begin:middleware event:far wait:1999', 'deliver1 awaitEvents'],
   ['a move does not wait for ever', 'connect admit begin:middleware begin:ack event:far wait:2000', 'deliver1 move rest'],
@@ -120,7 +124,7 @@ for (const [name, steps, expected] of [
 
 const steps = ('connect connect:near connect:far event event event:near event:near event:far ack other admit admit admit refuse '
   + 'end begin:ack begin:middleware finish:ack finish:middleware wait:700 flip:isPaused flip:hasListener swap:near swap:far '
-  + 'paused').split(' ');
+  + 'paused flip:needsLoad').split(' ');
 
 property('each packet has one end, in order, and is delivered only where its key is served', (random) => {
   const driver = Object.assign(new Driver(), { ruleReadsSocket: flag(random) });

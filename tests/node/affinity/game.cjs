@@ -79,9 +79,9 @@ const handover = {
   },
 };
 
-async function load(key) {
+async function load(key, signal) {
   record(key, 'load');
-  await hooks.load?.(key);
+  await hooks.load?.(key, signal);
   if (existsSync(fileOf(key))) games.set(key, readFileSync(fileOf(key), 'utf8').split('\n').slice(0, -1));
 }
 

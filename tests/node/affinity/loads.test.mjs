@@ -6,8 +6,8 @@ import { temporaryFolder } from '../../lib/launcher.mjs';
 import { endless_ms, waitFor } from '../../lib/wait.mjs';
 import { barrier, each } from '../cluster/lib.mjs';
 import {
-  alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, newKey, recordWarnings, recorded, release,
-  retire, sharing,
+  alone, answerTo, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, newKey, recordWarnings, recorded,
+  release, retire, sharing,
 } from './lib.mjs';
 import { startPlayers } from './players.mjs';
 
@@ -62,6 +62,43 @@ for (const [place, layout] of layouts) {
       assert.deepEqual(await movesAt(arena, worker, key), ['first', 'second']);
     }));
 
+    it('runs again before the end of an upload whose key is released', shared(async (arena, worker) => {
+      const key = storedKey('stored');
+      await claim(worker, key);
+      await worker.run(({ games, gossamer }, key) => void process.once('case', (request, response) => {
+        request.once('data', () => games.delete(key) && gossamer.release(key));
+        request.on('end', () => response.end(JSON.stringify(games.get(key) ?? null)));
+      }), key);
+      const { body } = await answerTo(arena.begin(worker, `/new-case?game=${key}`, { method: 'POST' }).end('move'));
+      assert.deepEqual(JSON.parse(body), ['stored']);
+    }));
+
+    it('waits for the handlers of a released key, at each worker', shared(async (arena, worker, other = worker) => {
+      for (const name of ['think', 'disconnect']) {
+        const key = storedKey();
+        await claim(worker, key);
+        const { id, socket } = await arena.connect(worker, { query: { game: key } });
+        await worker.run(({ socketOf, gate, fs }, id, name, key, file) => void socketOf(id).on(name, async () => {
+          await gate(key).opened;
+          fs.appendFileSync(file, 'late\n');
+        }), id, name, key, `${storage}/${key}`);
+        socket.emit('think').disconnect();
+        await Promise.all([atGate(worker, key), recorded(worker, id, 'disconnect')]);
+        await release(worker, key);
+        const moves = movesAt(arena, other, key);
+        await barrier(arena.workers, []);
+        assert.deepEqual([await holds(worker, key), await loadCount(arena, key)], [true, 1]);
+        await arena.openGate(key);
+        assert.deepEqual(await moves, ['late']);
+      }
+    }));
+
+    it('refuses a string that is too long for a key', shared(async (arena, worker) => {
+      const game = 'x'.repeat(257);
+      assert.equal((await arena.request(worker, `/moves?game=${game}`)).status, 503);
+      assert.match((await arena.refusal(worker, { auth: { game } })).message, failure);
+    }));
+
     it('is skipped for a key that the server makes', shared(async (arena, worker, other = worker) => {
       const [sentKey, answeredKey] = [newKey(), newKey()];
       await (await arena.connect(worker)).ask('create', sentKey);
@@ -86,7 +123,7 @@ for (const [place, layout] of layouts) {
 for (const [place, layout] of costlyLayouts) {
   describe(`stored games ${place}`, () => {
     const settings = { ...layout, storage, count: 2 };
-    const stopping = { ...settings, retires: true };
+    const [stopping, saving] = [{ ...settings, retires: true }, { ...settings, saves: true }];
 
     it('no event reaches a handler while load fails', alone(settings, async (arena, front, holder) => {
       const key = storedKey('stored');
@@ -115,7 +152,39 @@ for (const [place, layout] of costlyLayouts) {
       assert.deepEqual([await movesAt(arena, worker, key), await loadCount(arena, key)], [['stored', 'move'], 3]);
     }));
 
-    it('load is skipped after restore', alone({ ...settings, saves: true }, async (arena, heir, leaver) => {
+    it('a late load gets an aborted signal, and its copy is not saved', alone(saving, async (arena, heir, leaver) => {
+      const key = storedKey('stored');
+      await leaver.run(({ hooks, gate, record }) => {
+        hooks.load = async (key, signal) => {
+          hooks.load = undefined;
+          await gate(key).opened;
+          record(key, 'signal', signal.aborted);
+        };
+      });
+      await assert.rejects(claim(leaver, key), failure);
+      await claim(leaver, key);
+      await arena.openGate(key);
+      assert.deepEqual(await recorded(leaver, key, 'signal'), [true]);
+      fs.appendFileSync(`${storage}/${key}`, 'newer\n');
+      await handOver(leaver);
+      assert.deepEqual(await movesAt(arena, heir, key), ['stored', 'newer']);
+    }));
+
+    it('a holder loads again what a second holder has stored', alone(settings, async (arena, rival, holder) => {
+      const key = storedKey('stored');
+      await claim(holder, key);
+      const child = holder.child();
+      const unblock = await arena.block(holder);
+      process.kill(child, 'SIGKILL');
+      await waitFor(() => claim(rival, key).catch(() => false), 'the free key');
+      assert.equal(await (await arena.connect(rival)).ask('play', key, 'second'), 2);
+      unblock();
+      await recorded(rival, key, 'keyLost');
+      await waitFor(async () => (await movesAt(arena, holder, key)).join() === 'stored,second', 'the stored move');
+      await arena.assertHolder(key, holder);
+    }));
+
+    it('load is skipped after restore', alone(saving, async (arena, heir, leaver) => {
       const key = await keyAt(leaver, ['in memory']);
       assert.deepEqual(await handOver(leaver), { handedOver: 1, kept: 0 });
       assert.deepEqual([await movesAt(arena, heir, key), await loadCount(arena, key)], [['in memory'], 1]);

@@ -4,6 +4,7 @@
 // The keys live as in a worker that has no child and no peers; see key_life.cjs.
 'use strict';
 const { clearInterval, setInterval } = require('node:timers');
+const { setImmediate: nextTurn } = require('node:timers/promises');
 const { wrap } = require('../base/internals.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 const { onEngine, onNamespace } = require('../process/fallback.cjs');
@@ -20,6 +21,17 @@ const { Workers } = require('./keys/workers.cjs');
 function withKey(result, use) {
   if (typeof result === 'string') use(result);
   else result.then(use, (failure) => warnOnce('rule_failed', failure.message));
+}
+
+/**
+ * The application may release a key while its own middleware waits, so a step that loads the key follows each of them.
+ * @type {(target: { use: Function }, step: (subject: any, next: (failure?: Error) => void) => void) => void}
+ */
+function followEachMiddleware(target, step) {
+  wrap(target, 'use', (_, use, args) => {
+    use.apply(target, args);
+    return use.call(target, step);
+  });
 }
 
 class LocalKeys {
@@ -110,6 +122,13 @@ class LocalKeys {
     });
   }
 
+  /** @type {(key: string | undefined, next: (failure?: Error) => void) => void} */
+  #afterLoad(key, next) {
+    const result = this.loaded(key ?? '');
+    if (typeof result === 'string') next();
+    else result.then(() => next(), next);
+  }
+
   /** @type {(key: string) => Refusal | undefined} The server's own mention of a key does not cancel its release. */
   #make = (key) => {
     if (this.#keys.held.get(key)?.isReleased) return undefined;
@@ -133,6 +152,7 @@ class LocalKeys {
         next();
       }, next);
     });
+    followEachMiddleware(nsp, (socket, next) => this.#afterLoad(firstKeys.get(socket), next));
     nsp.prependListener('connect', (/** @type {Socket} */ socket) => {
       this.#members.set(socket, { close() {}, isPending: () => false, entries: new Set() });
       // A recovered socket may skip the middlewares.
@@ -146,6 +166,7 @@ class LocalKeys {
     const onSent = (/** @type {unknown[]} */ ...event) => withKey(keyOf(this.rules, 'sent', event), this.#make);
     /** @type {Promise<void> | undefined} the last event that waits for an async rule. Later events must not overtake it. */
     let lastEvent;
+    const lastKey = () => this.#members.get(socket)?.lastEntry?.key ?? '';
     socket.use((/** @type {unknown[]} */ event, /** @type {(failure?: Error) => void} */ next) => {
       const ack = event.at(-1);
       const data = typeof ack === 'function' ? event.slice(0, -1) : event;
@@ -157,10 +178,19 @@ class LocalKeys {
       }
       const findKey = () => this.loaded(keyOf(this.rules, 'event', data, socket));
       const deliver = (/** @type {string} */ key) => next(this.use(key, socket));
+      if (this.rules.load) {
+        // The handlers of the last event may release the key, so they run first.
+        lastEvent = Promise.resolve(lastEvent).then(findKey).then(async (key) => {
+          await this.loaded(key || lastKey());
+          return key;
+        }).then(deliver, next).then(() => nextTurn());
+        return;
+      }
       const result = lastEvent ? lastEvent.then(findKey) : findKey();
       if (typeof result === 'string') deliver(result);
       else lastEvent = result.then(deliver, next);
     });
+    followEachMiddleware(socket, (_, next) => this.#afterLoad(lastKey(), next));
     socket.onAnyOutgoing(onSent);
     socket.prependOnceListener('disconnect', () => {
       const member = this.#members.get(socket);

@@ -23,7 +23,7 @@ const { withCode } = require('./warnings.cjs');
 
 const privateMembers = {
   Server: ['_adapter', '_nsps', '_parser', 'encoder', 'eio', 'httpServer', 'opts', 'parentNsps'],
-  Namespace: ['_createSocket', '_onServerSideEmit'],
+  Namespace: ['_createSocket', '_doConnect', '_onServerSideEmit'],
   Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'ack', 'acks', 'emitReserved', 'emitUntyped', 'fns',
     'notifyOutgoingListeners', 'onack', 'onevent', 'run'],
   Client: ['decoder', 'writeToEngine'],
@@ -229,15 +229,22 @@ function watchHandlers({ Socket, Namespace }, hooks) {
   // Socket.IO calls this method by `super`, so it must be replaced in the base class.
   const base = Object.getPrototypeOf(Socket);
   const { emitUntyped, emitReserved } = base;
-  base.emitUntyped = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
-    const { conn } = this;
-    if (name === 'error' || !isWatched(this, conn)) return emitUntyped.call(this, name, ...args);
+  /** @type {(emitter: any, name: string, args: unknown[]) => boolean} */
+  function callHandlers(emitter, name, args) {
+    const { conn } = emitter;
+    if (name === 'error' || !isWatched(emitter, conn)) return emitUntyped.call(emitter, name, ...args);
     sessionOfHandler = conn;
     try {
-      return callListeners(this, conn, name, args);
+      return callListeners(emitter, conn, name, args);
     } finally {
       sessionOfHandler = undefined;
     }
+  }
+  base.emitUntyped = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
+    const route = this.conn?.router?.affinity.rules.load && this.conn.routeOf(this);
+    if (!route?.delaysHandlers) return callHandlers(this, name, args);
+    route.afterLoad((/** @type {boolean} */ isOpen) => isOpen && this.connected && callHandlers(this, name, args));
+    return true;
   };
   Socket.emitReserved = function (/** @type {string} */ name, /** @type {unknown[]} */ ...args) {
     const { conn } = this;
@@ -280,7 +287,7 @@ function dropEvent(socket, event) {
  * @param {Release} release
  * @param {AffinityHooks} hooks
  */
-function patchForAffinity({ prototypes: { BroadcastOperator, Client, Socket } }, hooks) {
+function patchForAffinity({ prototypes: { BroadcastOperator, Client, Namespace, Socket } }, hooks) {
   if (patchedPrototypes.has(Client)) return;
   const { ondecoded, _packet: send } = Client;
   const methods = [ondecoded, send, Client.setup, Client.connect, Client._disconnect, Socket.run, Socket.registerAckCallback];
@@ -309,6 +316,12 @@ function patchForAffinity({ prototypes: { BroadcastOperator, Client, Socket } },
   wrap(Client, '_disconnect', (client, disconnect) => {
     client.conn.router?.onKick();
     disconnect.call(client);
+  });
+  wrap(Namespace, '_doConnect', (nsp, connect, args) => {
+    const [socket] = args;
+    const route = socket.conn.routeOf?.(socket);
+    if (!route?.delaysHandlers) return connect.apply(nsp, args);
+    return route.afterLoad((/** @type {boolean} */ isOpen) => (isOpen ? connect.apply(nsp, args) : socket._cleanup()));
   });
   // These methods run for each event, so they do without `wrap`, whose shared code V8 cannot inline.
   const [{ run, emit }, { emit: broadcast }] = [Socket, BroadcastOperator];

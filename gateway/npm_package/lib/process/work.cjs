@@ -6,7 +6,7 @@ const { performance } = require('node:perf_hooks');
 const { clearInterval, setImmediate, setInterval } = require('node:timers');
 const { inspect, types: { isPromise } } = require('node:util');
 const { withoutContext } = require('../base/context.cjs');
-const { busyClientMs } = require('../base/timeouts.cjs');
+const { busyClientMs, pendingWorkMs } = require('../base/timeouts.cjs');
 const { ClientWork } = require('./work_ledger.cjs');
 
 /**
@@ -63,6 +63,16 @@ class Work extends ClientWork {
   /** An event that Socket.IO has taken reaches its handler some ticks later, and may still begin a task. */
   closeSoon() {
     setImmediate(() => this.mayClose && this.close?.());
+  }
+
+  /**
+   * Says whether a key waits for a task that has begun within these times. An ack may never come, so a task without a promise
+   * is awaited only briefly.
+   */
+  delaysKey(from = -Infinity, to = Infinity) {
+    if (this.tasks.size > 0) this.sweep();
+    return [...this.tasks]
+      .some(({ since, isPromise }) => since >= from && since <= to && (isPromise || now() < since + pendingWorkMs));
   }
 
   sweep() {

@@ -10,7 +10,7 @@ const { KeySearch } = require('./key_search.cjs');
 const { Loader, warnOfStaleLoad } = require('./loader.cjs');
 const { Refusal, applicationKey } = require('./rules.cjs');
 const { TimerWheel } = require('./timer_wheel.cjs');
-const { Condition } = require('./waits.cjs');
+const { Condition, waitWhile } = require('./waits.cjs');
 const { limitWarnings, warnOnce } = require('../../base/warnings.cjs');
 
 /**
@@ -47,7 +47,7 @@ const claimantOf = (request, socket) => ({
   forwardedFor: String(request?.headers['x-forwarded-for'] ?? ''),
 });
 
-/** Only `Keys` changes an entry. */
+/** Only `Keys` and its `Loader` change an entry. */
 class HeldKey {
   /** @type {Set<Member>} */
   members = new Set();
@@ -60,6 +60,8 @@ class HeldKey {
   dueAt = Infinity;
   /** False while the rule `load` has to run before the key's traffic. */
   isLoaded = false;
+  /** The time at which its state was last dropped or outdated. */
+  unloadedAt = -Infinity;
   /** @type {Promise<void> | undefined} */
   loading;
   /** @type {import('../../process/work.cjs').Work[] | undefined} what former members have begun, and may not have finished */
@@ -91,9 +93,10 @@ class HeldKey {
     return false;
   }
 
-  /** True while a member could create or change the key's state without running a rule first. */
-  get isNeeded() {
-    return this.hasMember((member) => member.isPending() || member.lastEntry === this);
+  /** @param {Member} member has left, and may not have finished its work */
+  noteWork({ clientWork: work }) {
+    if (!work?.tasks.size) return;
+    this.formerWork = [...this.formerWork?.filter((other) => other !== work && other.tasks.size > 0) ?? [], work];
   }
 }
 
@@ -120,6 +123,7 @@ class Keys {
     this.#workers = affinity.workers;
     this.#search = new KeySearch(this, affinity.workers);
     this.#loader = new Loader(affinity.rules, (key) => this.#onStaleLoad(key));
+    affinity.workers.handlers.set('rival', ({ key }) => this.#onRival(key));
   }
 
   // -- the child --
@@ -205,6 +209,11 @@ class Keys {
 
   // -- the state machine --
 
+  /** @param {HeldKey} entry is needed while a client could create or change its state without running a rule first */
+  #isNeeded(entry) {
+    return entry.hasMember((member) => member.isPending() || member.lastEntry === entry) || this.#loader.awaitsWrites(entry);
+  }
+
   /** @type {(entry: HeldKey, input: import('./key_life.cjs').Input, claimant?: Claimant) => void} */
   #step(entry, input, claimant) {
     const { life } = entry;
@@ -230,7 +239,7 @@ class Keys {
         return this.#workers.child?.link.flushNow();
       case 'vote': return (entry.vote = this.#vote(entry, claimant ?? claimantOf()));
       case 'askHas': return this.#askHas(entry);
-      case 'awaitTurnEnd': return setImmediate(() => this.#step(entry, { kind: 'turnEnd', isNeeded: entry.isNeeded }));
+      case 'awaitTurnEnd': return setImmediate(() => this.#step(entry, { kind: 'turnEnd', isNeeded: this.#isNeeded(entry) }));
       case 'free': return this.#free(entry.key);
       default: return this.#lose(entry);
     }
@@ -295,7 +304,7 @@ class Keys {
 
   #runChecks() {
     const entries = this.#checks.takeDue(checksPerTurnMax);
-    for (const entry of entries) this.#step(entry, { kind: 'check', isNeeded: entry.isNeeded });
+    for (const entry of entries) this.#step(entry, { kind: 'check', isNeeded: this.#isNeeded(entry) });
     if (entries.length === checksPerTurnMax) setImmediate(() => this.#runChecks());
   }
 
@@ -353,17 +362,38 @@ class Keys {
   release(key) {
     const entry = this.held.get(key);
     if (!entry) return;
-    entry.isLoaded = false; // The key may stay for its members, and the next traffic that names it needs the state.
-    this.#step(entry, { kind: 'release', isNeeded: entry.isNeeded });
+    this.#loader.unload(entry); // The key may stay for its members, whose next traffic needs the state.
+    this.#step(entry, { kind: 'release', isNeeded: this.#isNeeded(entry) });
   }
 
   /** @param {string} key */
   #onStaleLoad(key) {
     const entry = this.held.get(key);
     if (!entry?.isLoaded) return;
-    entry.isLoaded = false;
+    this.#loader.unload(entry);
     warnOfStaleLoad();
     closeMembers(entry);
+  }
+
+  /** @param {string} key has had a second holder, which may have stored changes that this worker's copy lacks */
+  async #onRival(key) {
+    const entry = this.held.get(key);
+    await entry?.loading?.catch(() => {});
+    if (!entry || !this.#affinity.rules.load) return;
+    this.#loader.unload(entry);
+    closeMembers(entry);
+  }
+
+  /** @param {HeldKey} entry is lost. The winner hears of that before its clients return, and again after their last writes. */
+  async #tellWinner(entry) {
+    const { key } = entry;
+    this.#loader.unload(entry);
+    const location = await this.#search.askChild(key, claimantOf());
+    if (location?.result !== lookupResults.held) return;
+    this.#workers.tell(location.worker, { kind: 'rival', key });
+    if (!this.#loader.awaitsWrites(entry)) return;
+    await waitWhile(() => this.#loader.awaitsWrites(entry));
+    this.#workers.tell(location.worker, { kind: 'rival', key });
   }
 
   /** @type {(key: string) => Promise<boolean>} resolves when all workers know that this one uses the key, or another has it */
@@ -382,7 +412,9 @@ class Keys {
     if (!entry) return;
     const hadState = entry.life.isUsed && entry.life.phase !== 'given';
     this.#step(entry, { kind: 'displace' });
-    if (hadState && !this.isHeld(entry)) reportLoss(key);
+    if (!hadState || this.isHeld(entry)) return;
+    reportLoss(key);
+    if (this.#affinity.rules.load) this.#tellWinner(entry);
   }
 
   // -- sockets and requests --
@@ -418,6 +450,11 @@ class Keys {
     return this.isClosed ? undefined : this.active(key);
   }
 
+  /** @type {(entry?: HeldKey) => boolean} true if its traffic must wait for `own` to run the rule `load` */
+  needsLoad(entry) {
+    return entry !== undefined && this.#loader.isDue(entry) && this.isHeld(entry);
+  }
+
   /** @param {HeldKey} entry has a member meanwhile, so that it stays here */
   async #load(entry) {
     const member = { close() {}, isPending: () => true };
@@ -436,8 +473,8 @@ class Keys {
   /** @type {(entry: HeldKey, member: Member) => void} */
   leave(entry, member) {
     if (!entry.members.delete(member)) return;
-    const { clientWork: work } = member;
-    if (work?.tasks.size) entry.formerWork = [...entry.formerWork?.filter(({ tasks }) => tasks.size > 0) ?? [], work];
+    entry.noteWork(member);
+    if (member.router) process.nextTick(() => entry.noteWork(member)); // A socket's `disconnect` handlers begin after this call.
     this.#step(entry, { kind: 'leave' });
   }
 

@@ -1,12 +1,14 @@
-// Runs the rule `load` for the keys that this worker takes. Their traffic waits meanwhile.
+// Runs the rule `load` for the keys that this worker takes, and again when their state is dropped or outdated. Their traffic
+// waits meanwhile.
 //
-// A load that has timed out cannot be stopped. If it ends after a later one, it may replace newer state, so the key is loaded
-// again.
+// A load that has timed out gets an aborted signal. If it ignores that and ends after a later one, it may replace newer state,
+// so the key is loaded again.
 'use strict';
-const { loadMs } = require('../../base/timeouts.cjs');
+const { performance } = require('node:perf_hooks');
+const { loadMs, pausedWorkMs } = require('../../base/timeouts.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
 const { Refusal, applicationKey } = require('./rules.cjs');
-const { within } = require('./waits.cjs');
+const { waitWhile, within } = require('./waits.cjs');
 
 /** @import { HeldKey } from './keys.cjs' */
 
@@ -28,6 +30,18 @@ class Loader {
     return !isLoaded && this.#rules.load !== undefined;
   }
 
+  /** @param {HeldKey} entry needs a load before its next traffic */
+  unload(entry) {
+    entry.isLoaded = false;
+    entry.unloadedAt = performance.now();
+  }
+
+  /** @param {HeldKey} entry No worker should load it while the handlers of its former clients may still write its state. */
+  awaitsWrites(entry) {
+    const { unloadedAt, formerWork = [] } = entry;
+    return this.isDue(entry) && performance.now() < unloadedAt + pausedWorkMs && formerWork.some((work) => work.delaysKey());
+  }
+
   /** @type {(entry: HeldKey) => Promise<void>} All callers share one load. It rejects with a `Refusal`. */
   load(entry) {
     return (entry.loading ??= this.#run(entry).finally(() => { entry.loading = undefined; }));
@@ -35,20 +49,24 @@ class Loader {
 
   /** @param {HeldKey} entry */
   async #run(entry) {
-    const { key } = entry;
-    const result = new Promise((resolve) => resolve(this.#rules.load?.(applicationKey(this.#rules, key)))).then(() => true);
+    if (this.awaitsWrites(entry)) await waitWhile(() => this.awaitsWrites(entry));
+    const [{ key }, controller] = [entry, new AbortController()];
+    const result = new Promise((resolve) => resolve(this.#rules.load?.(applicationKey(this.#rules, key), controller.signal)))
+      .then(() => true);
     entry.isLoaded = await within(result, loadMs).catch((cause) => {
       throw new Refusal('rule', cause);
     }) ?? false;
     if (entry.isLoaded) return;
+    const failure = new Error(`load has not ended within ${loadMs} ms`);
     result.then(() => this.#onStale(key), () => {});
-    throw new Refusal('rule', new Error(`load has not ended within ${loadMs} ms`));
+    controller.abort(failure);
+    throw new Refusal('rule', failure);
   }
 }
 
 function warnOfStaleLoad() {
-  warnOnce('rule_failed', 'a rule of affinity has failed: load has ended after its timeout, and may have replaced newer state. '
-    + "So the key's clients are closed, and it is loaded again");
+  warnOnce('rule_failed', 'a rule of affinity has failed: load has ended after its timeout, so handlers may have stored older '
+    + "state. The key's clients are closed, and it is loaded again. Let load call signal.throwIfAborted() after it has read");
 }
 
 module.exports = { Loader, warnOfStaleLoad };

@@ -122,6 +122,9 @@ function warnOfNumber({ numberKeys, has, load, save }, key) {
     + 'If you keep your state by number, set numberKeys to true, and otherwise to false');
 }
 
+/** @param {unknown} value */
+const isBadString = (value) => typeof value === 'string' && value !== '' && asKey(value) === '';
+
 /** @type {(rules: Rules, result: unknown) => string} */
 function keyOfResult(rules, result) {
   warnOfNumber(rules, result);
@@ -129,10 +132,16 @@ function keyOfResult(rules, result) {
     warnOnce('rule_failed', 'a rule of affinity has returned an array, which is no key. If a game has two names, '
       + 'map both to one key; see "Two names for one key" in the guide to affinity');
   }
-  return asKey(result);
+  const key = asKey(result);
+  if (key || !isBadString(result)) return key;
+  const problem = `a string that is no key, because it has over ${keyLengthMax} characters, or half of a surrogate pair`;
+  // The handlers would take the missing state for a new game, and overwrite the stored one.
+  if (rules.load) throw new RangeError(`it has returned ${problem}`);
+  warnOnce('rule_failed', `a rule of affinity has returned ${problem}`);
+  return '';
 }
 
-/** @type {(rules: Rules, result: PromiseLike<unknown>) => Promise<string>} */
+/** @type {(rules: Rules, result: unknown) => Promise<string>} */
 async function awaitKey(rules, result) {
   const key = await within(Promise.resolve(result).then((value) => keyOfResult(rules, value)), ruleMs).catch((cause) => {
     throw new Refusal('rule', cause);
@@ -153,7 +162,8 @@ function keyOf(rules, name, args, socket) {
   try {
     /** @type {any} */
     const result = /** @type {Function | undefined} */ (rules[name])?.apply(socket, args);
-    return typeof result?.then === 'function' ? awaitKey(rules, result) : keyOfResult(rules, result);
+    const mayReject = typeof result?.then === 'function' || (rules.load && isBadString(result));
+    return mayReject ? awaitKey(rules, result) : keyOfResult(rules, result);
   } catch (failure) {
     if (failure instanceof ReferenceError) warnOnce('rule_failed', `a rule of affinity finds no key, because ${failure.message}`);
     return '';

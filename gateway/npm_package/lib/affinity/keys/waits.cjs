@@ -1,6 +1,9 @@
 // Waits that end after a timeout, because they depend on the application or on another worker.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
+const { setTimeout: delay } = require('node:timers/promises');
+
+const checkMs = 10;
 
 /**
  * @template Result
@@ -13,6 +16,11 @@ function within(promise, timeoutMs) {
     const timer = setTimeout(() => resolve(undefined), timeoutMs);
     Promise.resolve(promise).then(resolve, reject).finally(() => clearTimeout(timer));
   });
+}
+
+/** @param {() => boolean} isBusy reads a state that changes without notice, and must turn false in time */
+async function waitWhile(isBusy) {
+  while (isBusy()) await delay(checkMs);
 }
 
 /** A condition variable. Whoever changes the state calls `notify`, and each waiter then tests its own predicate. */
@@ -45,4 +53,4 @@ class Condition {
   }
 }
 
-module.exports = { Condition, within };
+module.exports = { Condition, waitWhile, within };

@@ -251,6 +251,27 @@ class Entrance {
   }
 
   /**
+   * A body parser calls the route at the end of the body. If the key is released during the upload, that waits for a load.
+   * @type {(request: any, entry: HeldKey, member: import('../keys/keys.cjs').Member) => void}
+   */
+  #delayBodyEnd(request, entry, member) {
+    const { keys } = this.#affinity;
+    /** @type {Promise<unknown> | undefined} */
+    let loading;
+    wrap(request, 'emit', (_, emit, args) => {
+      if (args[0] === 'end' && member.isPending() && keys.needsLoad(entry)) loading = keys.own(entry.key);
+      if (!loading) return emit.apply(request, args);
+      // The event `close` must not overtake the end. After a failure, only that event follows.
+      loading.then(() => callApplication(() => emit.apply(request, args)), (failure) => {
+        if (args[0] !== 'end') return callApplication(() => emit.apply(request, args));
+        keys.noteRefusal(failure, entry.key);
+        return member.close();
+      });
+      return true;
+    });
+  }
+
+  /**
    * Ties a request to its key. A handshake uses its key only when a socket is admitted.
    * @type {(event: string, args: any[], entry?: HeldKey) => void}
    */
@@ -274,6 +295,7 @@ class Entrance {
     keys.join(entry, member);
     if (isRequest) {
       onRequestOver(request, output, leave);
+      if (rules.load) this.#delayBodyEnd(request, entry, member);
       // Only an answer counts, because the client may leave before the application has refused it.
       for (const name of ['flushHeaders', 'write', 'end']) {
         wrap(output, name, (_, send, args) => {

@@ -18,13 +18,14 @@ const { admissionMs } = require('../../base/timeouts.cjs');
  * @property {string} [holder] another worker that holds the key
  * @property {boolean} [isRepeated] is true if the old socket has already had the packet
  * @property {boolean} [isEarly] is true for a CONNECT that has come while the namespace had no socket
- * @typedef {'findKey' | 'findHolder' | 'deliver' | 'drop' | 'skip' | 'move' | 'arrive' | 'release' | 'close' | 'rest'
+ * @typedef {'findKey' | 'findHolder' | 'load' | 'deliver' | 'drop' | 'skip' | 'move' | 'arrive' | 'release' | 'close' | 'rest'
  *   | 'supersede' | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents' | 'awaitListener'} Verb
  */
 /**
  * @template {Item} Input
  * @typedef {object} Facts What the route reads, but does not own.
  * @property {boolean} isPaused is true while one of the socket's keys is handed over
+ * @property {boolean} needsLoad is true if the state of the socket's last key must be loaded again
  * @property {boolean} ruleReadsSocket is true if the rule `event` may read what the handlers of earlier events set
  * @property {(key: string) => boolean} isServed
  * @property {(input: Input) => number} listenerWaitMs is 0 if the socket has a listener for the event
@@ -81,7 +82,7 @@ class RouteState {
     if (facts.isPaused) return 'queue';
     // The handler of `connection` may await an ack before it adds the listener for which the queue waits.
     if (phase === 'arriving' && kind === 'ack' && this.hasSocket) return 'direct';
-    if (phase !== 'here' || this.queue.length > 0) return 'queue';
+    if (phase !== 'here' || this.queue.length > 0 || (kind === 'event' && facts.needsLoad)) return 'queue';
     if (kind !== 'event' || !facts.ruleReadsSocket) return 'direct';
     return this.#isDispatching || this.isInMiddleware(now()) ? 'queue' : 'direct';
   }
@@ -219,6 +220,7 @@ class RouteState {
   /** @type {(input: Input, facts: Facts<Input>, now: number) => [Verb, number?]} */
   #checkKey(input, facts, now) {
     if (input.key === undefined) return ['findKey'];
+    if (!input.key && input.kind === 'event' && facts.needsLoad) return ['load'];
     if (!input.key || facts.isServed(input.key)) return ['deliver'];
     if (!input.holder) return ['findHolder'];
     // If a repeated packet moved the socket, it would go back and forth for ever.

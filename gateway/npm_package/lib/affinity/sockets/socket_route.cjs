@@ -66,6 +66,8 @@ class SocketRoute {
   #ownRefusal;
   /** @type {((value?: unknown) => void) | undefined} */
   #wake;
+  /** @type {Promise<void> | undefined} the last call of handlers that waits for the rule `load` */
+  #lastDelayedCall;
   #isLingering = false;
   #keys;
 
@@ -103,6 +105,10 @@ class SocketRoute {
 
   get isPaused() {
     return this.#handover !== undefined;
+  }
+
+  get needsLoad() {
+    return this.#keys.needsLoad(this.lastEntry);
   }
 
   get ruleReadsSocket() {
@@ -258,6 +264,7 @@ class SocketRoute {
         this.#findKey(input);
         return input.pendingKey?.then((key) => { input.key = key; });
       case 'findHolder': return this.#findHolder(input);
+      case 'load': return this.#load();
       case 'deliver': {
         const handlers = input.isRepeated && input.kind === 'event' ? this.arrival?.prepareRepeat(input.packet) : undefined;
         this.#deliver(input, input.key ? this.#keys.active(input.key) : undefined);
@@ -321,6 +328,10 @@ class SocketRoute {
     input.holders = this.#keys.holders(String(input.key), claimant, maySpread);
     const { value: holder } = await input.holders.next();
     if (typeof holder === 'string') input.holder = holder;
+  }
+
+  #load() {
+    return this.#keys.own(/** @type {HeldKey} */ (this.lastEntry).key);
   }
 
   /** @type {(input: Input | undefined, failure: unknown) => void} */
@@ -446,6 +457,33 @@ class SocketRoute {
     });
     this.#state.beginStep('middleware', end, now());
     return end;
+  }
+
+  /** True if Socket.IO must not call the handlers of a packet yet, because its key was released after its delivery. */
+  get delaysHandlers() {
+    return this.#lastDelayedCall !== undefined || this.needsLoad;
+  }
+
+  /**
+   * Calls the handlers of a packet once the socket's key is loaded, in the order of these calls. A failure closes the client.
+   * @param {(isOpen: boolean) => unknown} callHandlers
+   */
+  afterLoad(callHandlers) {
+    const endMiddleware = this.beginMiddleware();
+    const call = Promise.resolve(this.#lastDelayedCall).then(() => guard(this.router.conn, async () => {
+      let hasFailed = false;
+      try {
+        while (this.router.isOpen && this.needsLoad) await this.#load();
+      } catch (failure) {
+        hasFailed = true;
+        this.#keys.noteRefusal(failure, this.lastEntry?.key, this.socket);
+        this.close();
+      }
+      if (this.#lastDelayedCall === call) this.#lastDelayedCall = undefined;
+      endMiddleware();
+      callApplication(() => callHandlers(!hasFailed && this.router.isOpen));
+    }));
+    this.#lastDelayedCall = call;
   }
 
   /** @type {(auth: object) => Frame[] | undefined} returns the pending CONNECT of a new socket */

@@ -371,9 +371,9 @@ class Handover {
   async #save(entry) {
     const { rules } = this.#affinity;
     try {
-      const isUnread = rules.load && !entry.isLoaded && !entry.tenure.isUsed; // The application may have a stale copy.
+      const isUnread = this.#keys.needsLoad(entry); // The application may have a stale copy.
       const mayHaveState = !isUnread && (entry.tenure.isUsed || entry.members.size > 0 || rules.has);
-      const hasClients = !entry.isReleased && entry.hasMember(({ socket }) => socket);
+      const hasClients = !isUnread && !entry.isReleased && entry.hasMember(({ socket }) => socket);
       const saving = Promise.all([mayHaveState ? rules.save?.(applicationKey(rules, entry.key)) : undefined]);
       this.#keys.noteSave(entry);
       // A later answer would confirm a change that the saved value may lack.

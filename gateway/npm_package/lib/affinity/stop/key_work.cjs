@@ -5,32 +5,18 @@
 // paused, and the work that has begun meanwhile finishes.
 'use strict';
 const { performance } = require('node:perf_hooks');
-const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
+const { setImmediate: nextTurn } = require('node:timers/promises');
 const { pausedWorkMs, pendingWorkMs } = require('../../base/timeouts.cjs');
+const { waitWhile } = require('../keys/waits.cjs');
 
 /** @import { HeldKey, Keys } from '../keys/keys.cjs' */
 
 /** Keeps an endless response, such as an event stream, from delaying `save` once its key is paused. */
 const streamWaitMs = 500;
-const checkMs = 10;
 
-/**
- * An ack that comes after `save` does not reach its client, so one without a promise is awaited only briefly.
- * @type {(entry: HeldKey, from: number, to: number) => boolean} true while a task that has begun within these times is awaited
- */
-function hasWork({ members, formerWork = [] }, from, to) {
-  const now = performance.now();
-  return [...[...members].flatMap(({ clientWork }) => clientWork ?? []), ...formerWork].some((work) => {
-    if (work.tasks.size > 0) work.sweep();
-    return [...work.tasks]
-      .some(({ since, isPromise }) => since >= from && since <= to && (isPromise || now < since + pendingWorkMs));
-  });
-}
-
-/** @param {() => boolean} isBusy */
-async function waitWhile(isBusy) {
-  while (isBusy()) await delay(checkMs);
-}
+/** @type {(entry: HeldKey, from: number, to: number) => boolean} */
+const hasWork = ({ members, formerWork = [] }, from, to) =>
+  [...[...members].flatMap(({ clientWork }) => clientWork ?? []), ...formerWork].some((work) => work.delaysKey(from, to));
 
 /**
  * @param {Keys} keys
