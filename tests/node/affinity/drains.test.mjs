@@ -134,8 +134,10 @@ describe('drains', { concurrency }, () => {
       leftAt = performance.now();
       player.socket.close();
     }
-    await assertEnd(arena, holder, other);
+    assert.equal(await arena.exitOf(holder), 'SIGTERM');
     assert.ok(performance.now() - leftAt > 9000);
+    await waitFor(() => logOf(holder).includes(`"${key}", so their state ends`), 'the warning');
+    await assertEnd(arena, other);
   }));
 
   it('a released key is waited for if the rule has finds a rematch', alone(draining, async (arena, leaver) => {
