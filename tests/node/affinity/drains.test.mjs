@@ -134,10 +134,9 @@ describe('drains', { concurrency }, () => {
       leftAt = performance.now();
       player.socket.close();
     }
-    assert.equal(await arena.exitOf(holder), 'SIGTERM');
+    assert.deepEqual(await each([holder, other], (worker) => arena.exitOf(worker)), ['SIGTERM', 'SIGTERM']);
     assert.ok(performance.now() - leftAt > 9000);
-    await waitFor(() => logOf(holder).includes(`"${key}", so their state ends`), 'the warning');
-    await assertEnd(arena, other);
+    assert.match(await waitFor(() => logOf(holder), 'the warning'), new RegExp(`^.*"${key}", so their state ends.*\\n$`));
   }));
 
   it('a released key is waited for if the rule has finds a rematch', alone(draining, async (arena, leaver) => {
