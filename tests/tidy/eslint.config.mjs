@@ -13,6 +13,13 @@ export default [
       'prefer-const': 'error',
     },
   },
+  {
+    ignores: ['tests/bench/**'],
+    rules: {
+      'no-restricted-properties': ['error', ...['toReversed', 'toSorted', 'toSpliced', 'groupBy', 'withResolvers', 'fromAsync']
+        .map((property) => ({ property, message: 'Debian 12 has Node 18, which lacks it.' }))],
+    },
+  },
   { ignores: ['**/web/**', 'gateway/client_module/**'], languageOptions: { globals: globals.nodeBuiltin } },
   { files: ['gateway/client_module/**'], languageOptions: { globals: globals['shared-node-browser'] } },
   { files: ['**/*.cjs'], languageOptions: { globals: globals.node } },

@@ -12,7 +12,7 @@ const deaths = ['kill', 'power_loss'];
 const refusals = ['actor_unavailable', 'entity_unavailable', 'link_full'];
 
 function* instanceFaults({ instances, faults }) {
-  const ordered = instances.toSorted((one, other) => one.from - other.from);
+  const ordered = [...instances].sort((one, other) => one.from - other.from);
   for (const [i, later] of ordered.entries()) {
     const earlier = ordered.slice(0, i);
     if (earlier.some(({ fence }) => BigInt(fence) >= BigInt(later.fence))) yield `the fence ${later.fence} does not grow`;
