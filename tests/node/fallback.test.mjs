@@ -47,6 +47,8 @@ const storingApplication = `
   io.use((socket, next) => pass(socket.handshake.auth.drops, next)).on('connection', (socket) => {
     const firstGame = games.get('game');
     if (socket.handshake.auth.checksEvents) socket.use(([, , drops], next) => pass(drops === true, next));
+    let count = 0;
+    socket.on('count', () => count++).on('disconnect', () => io.emit('counted', count));
     socket.on('drop', drop).on('first', (ack) => ack(firstGame)).on('read', (...args) => args.pop()(games.get('game')));
   });
   server.listen(0, '127.0.0.1', () => console.log('listening http://127.0.0.1:' + server.address().port));`;
@@ -132,6 +134,17 @@ for (const platform of ['linux', 'darwin']) {
       setImmediate(() => stream.uncork());
       assert.deepEqual(await answers, ['stored', 'stored', 'stored']);
     }
+  });
+
+  it(`on ${platform}, the rule load does not hold a burst of events until the client has left`, async (t) => {
+    const url = await urlOf(start(t, platform, ['storing.cjs']));
+    const [sender, reader] = await Promise.all([1, 2].map(() => connected(t, url, { ...websocket, auth: { game: 'game' } })));
+    const counted = event(reader, 'counted');
+    const stream = sender.io.engine.transport.ws._socket;
+    stream.cork();
+    for (let i = 0; i < 1000; i++) sender.emit('count');
+    setImmediate(() => stream.end());
+    assert.deepEqual(await counted, [1000]);
   });
 }
 

@@ -4,7 +4,6 @@
 // The keys live as in a worker that has no child and no peers; see key_life.cjs.
 'use strict';
 const { clearInterval, setInterval } = require('node:timers');
-const { setImmediate: nextTurn } = require('node:timers/promises');
 const { wrap } = require('../base/internals.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 const { onEngine, onNamespace } = require('../process/fallback.cjs');
@@ -12,6 +11,7 @@ const { urlOf } = require('./requests/request_copy.cjs');
 const { Keys, callApplication, usualKeysMax } = require('./keys/keys.cjs');
 const { refuseRequest, watchResponse } = require('./requests/responses.cjs');
 const { Refusal, keyOf } = require('./keys/rules.cjs');
+const { afterTicks } = require('./keys/waits.cjs');
 const { Workers } = require('./keys/workers.cjs');
 
 /** @typedef {import('../base/internals.cjs').Socket} Socket */
@@ -164,9 +164,10 @@ class LocalKeys {
   /** @param {Socket} socket */
   #watchSocket(socket) {
     const onSent = (/** @type {unknown[]} */ ...event) => withKey(keyOf(this.rules, 'sent', event), this.#make);
-    /** @type {Promise<void> | undefined} the last event that waits for an async rule. Later events must not overtake it. */
+    /** @type {Promise<void> | undefined} the last event that waits for a rule. Later events must not overtake it. */
     let lastEvent;
     const lastKey = () => this.#members.get(socket)?.lastEntry?.key ?? '';
+    const loadKey = (/** @type {string} */ key) => Promise.resolve(this.loaded(key || lastKey())).then(() => key);
     socket.use((/** @type {unknown[]} */ event, /** @type {(failure?: Error) => void} */ next) => {
       const ack = event.at(-1);
       const data = typeof ack === 'function' ? event.slice(0, -1) : event;
@@ -176,19 +177,11 @@ class LocalKeys {
           ack(...args);
         };
       }
-      const findKey = () => this.loaded(keyOf(this.rules, 'event', data, socket));
+      const findKey = () => keyOf(this.rules, 'event', data, socket);
+      const result = lastEvent || this.rules.load ? Promise.resolve(lastEvent).then(findKey).then(loadKey) : findKey();
       const deliver = (/** @type {string} */ key) => next(this.use(key, socket));
-      if (this.rules.load) {
-        // The handlers of the last event may release the key, so they run first.
-        lastEvent = Promise.resolve(lastEvent).then(findKey).then(async (key) => {
-          await this.loaded(key || lastKey());
-          return key;
-        }).then(deliver, next).then(() => nextTurn());
-        return;
-      }
-      const result = lastEvent ? lastEvent.then(findKey) : findKey();
       if (typeof result === 'string') deliver(result);
-      else lastEvent = result.then(deliver, next);
+      else lastEvent = result.then(deliver, next).then(afterTicks); // The handlers may release the key, so they run first.
     });
     followEachMiddleware(socket, (_, next) => this.#afterLoad(lastKey(), next));
     socket.onAnyOutgoing(onSent);

@@ -5,6 +5,9 @@ const { setTimeout: delay } = require('node:timers/promises');
 
 const checkMs = 10;
 
+/** Resolves when the queue of `process.nextTick` is empty, through which Socket.IO dispatches events. */
+const afterTicks = () => new Promise((resolve) => process.nextTick(resolve));
+
 /**
  * @template Result
  * @param {PromiseLike<Result> | Result} promise
@@ -53,4 +56,4 @@ class Condition {
   }
 }
 
-module.exports = { Condition, waitWhile, within };
+module.exports = { Condition, afterTicks, waitWhile, within };

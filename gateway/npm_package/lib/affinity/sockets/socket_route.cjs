@@ -13,7 +13,7 @@ const { moveAway } = require('./moves.cjs');
 const { kindOf, packetTypes } = require('./packets.cjs');
 const { RouteState } = require('./route_state.cjs');
 const { keyOf } = require('../keys/rules.cjs');
-const { within } = require('../keys/waits.cjs');
+const { afterTicks, within } = require('../keys/waits.cjs');
 const { admissionMs } = require('../../base/timeouts.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
 
@@ -36,8 +36,6 @@ const now = () => performance.now();
 const sizeOf = ({ frames, isRepeated }) => (isRepeated ? 0 : frames.reduce((sum, frame) => sum + frame.length, packetCostBytes));
 /** @type {(result: string | Promise<string>, next: () => string | Promise<string>) => string | Promise<string>} */
 const orElse = (result, next) => (typeof result === 'string' ? result || next() : result.then((key) => key || next()));
-/** Resolves when the queue of `process.nextTick` is empty, through which Socket.IO dispatches events. */
-const afterTicks = () => new Promise((resolve) => process.nextTick(resolve));
 
 class SocketRoute {
   /** @type {Socket[]} the connected sockets, oldest first */
