@@ -54,6 +54,7 @@ void world::pump(std::size_t from, std::size_t to) {
     const bool through = network_.connects(from, to) && !network_.chance(network_.now.loss) &&
                          !network_.chance(network_.now.loss);
     if (!through) {
+      if (s.attempts == 0) s.stalled_boot = boot_of(to);
       const auto backoff = milliseconds(200) * (1 << std::min<std::size_t>(s.attempts++, 4));
       s.busy = true;
       at(now_ + backoff, [this, from, to, generation = s.generation] {
@@ -69,6 +70,7 @@ void world::pump(std::size_t from, std::size_t to) {
        [this, from, to, generation = s.generation, bytes = std::move(s.queue.front())]() mutable {
          if (stream_of(from, to).generation == generation) {
            find_dead(to, from);
+           end_dial(to, from);
            arrive(to, {from, parcel_kind::over_link, std::move(bytes)});
          }
        });
@@ -120,6 +122,17 @@ void world::find_dead(std::size_t from, std::size_t to) {
   if (!stream_of(from, to).dead) return;
   reset(from, to);
   arrive(from, {to, parcel_kind::link_lost, {}});
+}
+
+/// A connection from a new boot serves both directions, so the answers do not wait for the retries
+/// that were meant for the earlier boot.
+void world::end_dial(std::size_t from, std::size_t to) {
+  stream& s = stream_of(from, to);
+  if (!s.busy || s.stalled_boot == boot_of(to)) return;
+  ++s.generation;
+  s.attempts = 0;
+  s.head_since = now_;
+  pump(from, to);
 }
 
 void world::cross(std::size_t loser, std::size_t winner) {

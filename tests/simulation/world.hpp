@@ -128,6 +128,7 @@ class world {
     time_point filled_at;  // when the queue was last empty
     duration delay_max{};
     std::size_t attempts = 0;
+    std::uint64_t stalled_boot = 0;  // The receiver's boot at the first of these attempts.
     bool busy = false;
     bool dead = false;  // the sender does not know that this connection has ended
   };
@@ -139,6 +140,7 @@ class world {
   void break_link(std::size_t from, std::size_t to, bool tell_sender);
   void reset(std::size_t from, std::size_t to);
   void find_dead(std::size_t from, std::size_t to);
+  void end_dial(std::size_t from, std::size_t to);
   void break_links_of(std::size_t machine);
   void lose(std::size_t at, std::size_t peer, parcel_kind how = parcel_kind::link_lost);
   void arrive(std::size_t at, parcel&& p);
