@@ -21,6 +21,10 @@ void join_rule::update(const membership::swim& members, const cluster::exchange&
   if (has_name) {
     if (has_joined()) return;
     if (!search_until_) search_until_ = now + search_time_;
+    if (!has_met_member_ && !members.live().empty()) {
+      has_met_member_ = true;
+      search_until_ = std::max(*search_until_, now + search_time_ / 2);
+    }
     if (now < *search_until_ && !is_linked_to_all(members, links, refusing)) return;
   }
   joined_at_ = has_name ? now : time_point::max();

@@ -8,9 +8,10 @@
 // joined, because the cluster may be elsewhere.
 //
 // After `search_time` a node serves with the members that it has. If its seeds must be looked up,
-// that time begins when a source names an address, or after `lookup_time`. A node without seeds has
-// joined at once. A node whose name belongs to another one has not joined, and begins anew when it
-// is free.
+// that time begins when a source names an address, or after `lookup_time`. At least half of it
+// remains when the node meets its first member, which may be a restarted seed that the cluster has
+// not found yet. A node without seeds has joined at once. A node whose name belongs to another one
+// has not joined, and begins anew when it is free.
 //
 // Pure.
 #pragma once
@@ -60,6 +61,7 @@ class join_rule {
   const duration search_time_;
   std::optional<time_point> search_until_;
   time_point joined_at_ = time_point::max();
+  bool has_met_member_ = false;
   /// The peers' lists, kept until this node has joined.
   std::map<node_id, cluster::member_list> lists_;
 };

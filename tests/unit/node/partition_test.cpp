@@ -30,6 +30,16 @@ TEST(Joining, TakesTheWholeSearchForNewNodesThatFindOnlyEachOther) {
   EXPECT_TRUE(first.has_joined() && second.has_joined() && alone.has_joined());
 }
 
+TEST(Joining, GoesOnForHalfOfTheSearchAfterALateSeedHasAnswered) {
+  core_network all;
+  const auto& early = all.start(1, {2}).core;
+  all.pass(3s);
+  all.start(2, {1});
+  ASSERT_TRUE(all.pass(1s, [&] { return !early.others().empty(); }));
+  EXPECT_FALSE(all.pass(2480ms, [&] { return early.has_joined(); }));
+  EXPECT_TRUE(all.pass(40ms, [&] { return early.has_joined(); }));
+}
+
 TEST(Joining, BeginsItsSearchWhenASourceNamesAnAddressOrAfterTheLookupTime) {
   core_network all;
   all.adjust = [](core_settings& settings) {
