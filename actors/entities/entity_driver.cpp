@@ -164,14 +164,13 @@ std::optional<node::leftover> entity_driver::left_over() const {
   // Peers that keep no copies still take the entities, which are then not lost.
   const bool has_given_all =
       entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
-  if (!type_.save && !has_given_all && core_.owners().roster().others_stay()) {
+  if (!type_.save && !has_given_all) {
     const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
-    if (count != 0)
-      return node::leftover{fmt::format("{} {}", count, description), /*is_lost=*/true};
     const std::size_t sent_count = has_copies() ? 0 : core_.owners().in_transit_count();
-    if (sent_count != 0)
-      return node::leftover{fmt::format("{} shards of {}", sent_count, description),
-                            /*is_lost=*/true};
+    const std::string items = count != 0 ? fmt::format("{} {}", count, description)
+                                         : fmt::format("{} shards of {}", sent_count, description);
+    if (count + sent_count != 0 && is_loss(items, core_.owners().roster()))
+      return node::leftover{items, /*is_lost=*/true};
   }
   if (has_left()) return std::nullopt;
   return node::leftover{description};

@@ -125,11 +125,11 @@ void copied_history::on_begin_leave() {
 
 std::optional<node::leftover> copied_history::left_over() const {
   const std::size_t count = core_.copies().last_item_count();
-  if (count != 0 && core_.copies().roster().others_stay())
-    return node::leftover{fmt::format("{} rooms of the history of {}", count, options_.nsp),
-                          /*is_lost=*/true};
-  if (count != 0)
+  if (count != 0) {
+    const std::string items = fmt::format("{} rooms of the history of {}", count, options_.nsp);
+    if (is_loss(items, core_.copies().roster())) return node::leftover{items, /*is_lost=*/true};
     service_lane().log().info("history: no other node stays to take its {} rooms", count);
+  }
   if (has_left()) return std::nullopt;
   return node::leftover{"copies of the history"};
 }

@@ -95,9 +95,11 @@ struct roster {
   [[nodiscard]] bool any(service_state state) const {
     return std::ranges::find(peers, state, &peer::state) != peers.end();
   }
-  /// Returns true if a member stays that has the service, or may have it.
+  /// Returns true if a member stays that has the service, or may have it. Without a quorum, that
+  /// includes held members that seem to have ended, because a firewall may refuse for them.
   [[nodiscard]] bool others_stay() const {
-    return has_silent || any(service_state::present) || any(service_state::unknown);
+    return has_silent || (has_held && !has_quorum) || any(service_state::present) ||
+           any(service_state::unknown);
   }
   bool operator==(const roster&) const = default;
 };

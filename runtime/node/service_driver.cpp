@@ -45,6 +45,14 @@ void service_driver::run_turn() {
     std::exchange(when_left_, nullptr)(std::move(rest));
 }
 
+bool service_driver::is_loss(std::string_view items, const cluster::roster& members) const {
+  if (members.others_stay()) return true;
+  if (members.has_held)
+    lane_->log().warn(
+        "this node stops as the last one with {}, because the others seem to have crashed", items);
+  return false;
+}
+
 void service_driver::follow(const shards::shard_replication& copies) {
   if (std::exchange(copy_progress_, copies.progress_count()) != copies.progress_count())
     ++progress_count_;

@@ -64,6 +64,9 @@ class service_driver : public cluster::service,
   virtual void on_leave() {}
   [[nodiscard]] virtual bool has_left() const { return true; }
   [[nodiscard]] virtual std::optional<leftover> left_over() const { return std::nullopt; }
+  /// Returns true if ending with the last copies of `items` is a loss, because other members stay.
+  /// It warns if the others only seem to have crashed. Runs on: the service lane.
+  [[nodiscard]] bool is_loss(std::string_view items, const cluster::roster& members) const;
   void on_progress() override { ++progress_count_; }
   void set_awaited_count(std::size_t count) { awaited_count_ = count; }
   /// Updates `progress_count`, `shares_copies` and `awaited_count` from the replication.

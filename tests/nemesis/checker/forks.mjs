@@ -47,13 +47,14 @@ function mayBeginAnew(timeline, app, round) {
 
 /**
  * Whether a node has taken copies with it before those of such a node on another host were restored. Some node must log the
- * emptied shards, if any can know of them. `matters` gets the period of the second takeover.
+ * emptied shards or its loss, if any can know of them. `matters` gets the period of the second takeover.
  */
 export function hasDoubleCrash(timeline, app, round, matters = () => true) {
   const ends = round.ended.filter((boot) => takesCopies(timeline, app, boot));
   const interrupts = (second, first) => first.host !== second.host &&
     overlaps(timeline.takeoverOf(app, first), second.endingAt) && !isRestored(timeline, app, first, second.endingAt);
-  return (timeline.logged(app, emptiedLine, round.from, round.to).length > 0 || mayBeginAnew(timeline, app, round)) &&
+  const isLogged = (line) => timeline.logged(app, line, round.from, round.to).length > 0;
+  return ([emptiedLine, lossLine].some(isLogged) || mayBeginAnew(timeline, app, round)) &&
     ends.some((end) => ends.some((first) => interrupts(end, first)) && matters(timeline.takeoverOf(app, end)));
 }
 

@@ -1,4 +1,4 @@
-// Plans for what logs and entities with copies survive: faults of whole hosts and of single links. Three plans exceed that.
+// Plans for what logs and entities with copies survive: faults of whole hosts and of single links. Four plans exceed that.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lostChanges } from '../checker/copied_entities.mjs';
@@ -24,6 +24,11 @@ function partition(trial, side) {
     const positions = await Promise.all(keys.still.map((key) => copied.append(key)));
     assert.equal(positions.some(Boolean), slots.length >= trial.history.quorum, `${slots} answered appends with [${positions}]`);
   }))));
+}
+
+function assertLossesReported({ history }, expected) {
+  const apps = history.exits.filter(({ status }) => status !== 0).map(({ app }) => app).sort();
+  assert.deepEqual(apps, expected, `the nodes that have reported a loss are [${apps}]`);
 }
 
 export const durabilityPlans = {
@@ -122,6 +127,19 @@ export const durabilityPlans = {
     }));
   },
 
+  /** The stopping nodes take `n2` for crashed. Only `copied` has a quorum to tell it that it is not the last node. */
+  async rejected_stop(trial) {
+    const stopped = [...seeds, 'n3'];
+    await trial.begin([...three, 'n3'], { quorum: majority });
+    await trial.round(() => trial.disturb('reject', ['n2'], stopped, async () => {
+      await trial.together(stopped);
+      for (const slot of stopped) await trial.stop(slot);
+    }).then(() => trial.start(...stopped)));
+    assertLossesReported(trial, ['copied']);
+    const warnings = (app) => new Timeline(trial.history).logged(app, /stops as the last one/, 0, Infinity);
+    for (const app of ['backend', 'memory']) assert.equal(warnings(app).length, 1, `the warnings of ${app}`);
+  },
+
   async lone_stop(trial) {
     await trial.begin(three);
     await trial.round(() => trial.disturb('cut', ['n2'], seeds, async () => {
@@ -130,7 +148,6 @@ export const durabilityPlans = {
       await trial.workload.touch(trial.boot('n2'), 'append', keys.busy);
       await trial.stop('n2');
     }).then(() => trial.start('n2')));
-    const apps = trial.history.exits.filter(({ status }) => status !== 0).map(({ app }) => app).sort();
-    assert.deepEqual(apps, ['backend', 'copied', 'memory'], `the nodes that have reported a loss are [${apps}]`);
+    assertLossesReported(trial, ['backend', 'copied', 'memory']);
   },
 };
