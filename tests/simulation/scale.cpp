@@ -53,21 +53,21 @@ scale_cluster::scale_cluster(std::size_t node_count, std::size_t user_count,
       throw std::runtime_error("the cluster has not formed");
   }
   tally_ = {};
-  heap_.users_bytes = populate([user_count](scale_node& n) { n.add_users(user_count); });
-  heap_.presence_bytes = populate([present_count](scale_node& n) { n.add_members(present_count); });
+  const double heap_before = heap_in_use();
+  populate([user_count](scale_node& n) { n.add_users(user_count); });
+  populate([present_count](scale_node& n) { n.add_members(present_count); });
   (void)complete_within(quiet_after);
+  heap_.resident_bytes = (heap_in_use() - heap_before) / static_cast<double>(node_count);
   constexpr seconds idle_time{9};
   idle_ = complete_within(idle_time) * (1.0 / idle_time.count());
 }
 
-double scale_cluster::populate(const std::function<void(scale_node&)>& how) {
-  const double before = heap_in_use();
+void scale_cluster::populate(const std::function<void(scale_node&)>& how) {
   for (std::size_t i = 0; i < world_.size(); ++i) {
     act(i, how);
     world_.run_for(milliseconds(10));
   }
   (void)complete_within(seconds(1));
-  return (heap_in_use() - before) / static_cast<double>(world_.size());
 }
 
 metered_node& scale_cluster::meter_of(std::size_t machine) {
@@ -203,8 +203,9 @@ std::string measure_scale(const std::vector<std::size_t>& node_counts) {
     for (std::size_t i = 0; i < scale_loads.size(); ++i)
       load_rows[i] += load_row(nodes, scale_loads[i]);
     const node_heap heap = std::move(nodes).heap();
-    heap_rows += fmt::format("| {} | {:.2f} | {:.2f} | {:.2f} |\n", count, heap.users_bytes / 1e6,
-                             heap.presence_bytes / 1e6, heap.all_bytes / 1e6);
+    const double users_bytes = scale_cluster(count, resident_count, 0).heap().resident_bytes;
+    heap_rows += fmt::format("| {} | {:.2f} | {:.2f} | {:.2f} |\n", count, users_bytes / 1e6,
+                             (heap.resident_bytes - users_bytes) / 1e6, heap.all_bytes / 1e6);
   }
   return fmt::format(
       "| load | nodes | messages/s | writes/s | kB/s | CPU ms/s "

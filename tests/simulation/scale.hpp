@@ -41,8 +41,7 @@ struct node_cost {
 
 /// The heap of the mean node: what the residents have added to it, and all of it at the end.
 struct node_heap {
-  double users_bytes = 0;
-  double presence_bytes = 0;
+  double resident_bytes = 0;
   double all_bytes = 0;
 };
 
@@ -63,8 +62,7 @@ class scale_cluster {
   [[nodiscard]] world& sim() { return world_; }
 
  private:
-  /// Returns the bytes by which the heap has grown for each node.
-  [[nodiscard]] double populate(const std::function<void(scale_node&)>& how);
+  void populate(const std::function<void(scale_node&)>& how);
   [[nodiscard]] metered_node& meter_of(std::size_t machine);
   [[nodiscard]] scale_node& node_of(std::size_t machine);
   void act(std::size_t machine, const std::function<void(scale_node&)>& what);
