@@ -68,9 +68,13 @@ describe('a reload', { concurrency: 3 }, () => {
 
   it('does not wait for an ack that never comes', async (t) => {
     const site = await new Site(t).run(oneWorker);
-    (await site.connect()).emit('unheard', () => {});
-    assert.match(await site.reload('--drain', '1h'), /^0 /);
-    await site.app.says(/stopped waiting for 1 ack[^]*the old workers have ended/);
+    const socket = await site.connect();
+    // A worker forgets an old ack, so a slow reload needs newer ones.
+    const emitUnheard = () => socket.emit('unheard', () => {});
+    emitUnheard();
+    const timer = setInterval(emitUnheard, 1000);
+    assert.match(await site.reload('--drain', '1h').finally(() => clearInterval(timer)), /^0 /);
+    await site.app.says(/stopped waiting for \d+ ack[^]*the old workers have ended/);
     assert.doesNotMatch(site.app.log, /it cuts/);
   });
 });
