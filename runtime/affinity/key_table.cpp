@@ -202,11 +202,11 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
     const auto confirmation = confirmations_.find(key);
     if (confirmation != confirmations_.end() && own != nullptr &&
         own->terms.since_us == terms.since_us)
-      confirmation->second.votes[sender] = true;
+      confirmation->second.votes[sender] = kind == change_kind::grant;
     return;
   }
   record* const known = find(key, sender);
-  if (kind == change_kind::challenge && own != nullptr && own->is_held)
+  if (kind == change_kind::challenge && own != nullptr && own->is_held && !lacks_majority(key))
     reply(sender, {change_kind::confirm, key, terms});
   if (kind == change_kind::confirm && known != nullptr && known->challenged_us == terms.since_us)
     known->is_confirmed = true;
@@ -215,7 +215,9 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
   if (kind == change_kind::hold) return put(key, {sender, terms, /*is_held=*/true});
   const bool was_granted =
       known != nullptr && known->is_granted && known->terms.since_us == terms.since_us;
-  const bool is_granted = was_granted || !records_.contains(key);
+  const bool has_rival =
+      records_.contains(key) && (known == nullptr || records_.at(key).size() > 1);
+  const bool is_granted = was_granted || !has_rival;
   put(key, {sender, terms, /*is_held=*/false, is_granted});
   reply(sender, {is_granted ? change_kind::grant : change_kind::defer, key, terms});
 }
@@ -249,6 +251,7 @@ void key_table::make(const std::string& key, const key_lookup& lookup, time_poin
   if (is_new) spread_.count(self_);
   listener_.on_taken(key, terms);
   hold(key, terms, now);
+  if (record* const own = find(key, self_)) own->needs_majority = is_new;
   listener_.on_located(lookup.number, lookup_result::held, self_);
 }
 
@@ -257,9 +260,10 @@ void key_table::confirm(const std::string& key, const key_lookup& lookup, time_p
     return listener_.on_located(lookup.number, lookup_result::unavailable, {});
   const auto [entry, is_new] = confirmations_.try_emplace(key);
   ++lookup_count_;
-  entry->second.lookups.emplace_back(lookup, now);
-  if (const record* const own = find(key, self_); is_new && own != nullptr && own->is_held) {
+  entry->second.lookups.emplace_back(lookup, now + lookup_timeout);
+  if (record* const own = find(key, self_); is_new && own != nullptr && own->is_held) {
     entry->second.claimed_at = now;
+    entry->second.needs_majority = std::exchange(own->needs_majority, false);
     announce({change_kind::claim, key, own->terms});
     announce({change_kind::hold, key, own->terms});
   }
@@ -271,15 +275,27 @@ void key_table::finish_confirmation(const std::string& key) {
   if (entry == confirmations_.end()) return;
   pending_key& confirmation = entry->second;
   const auto holder = holder_of(key);
+  std::size_t silent_count = 0;
+  std::size_t deferred_count = 0;
   for (auto& [id, peer_state] : peers_) {
-    const bool is_awaited = holder == self_ && peer_state.is_synced;
-    if (is_awaited && !confirmation.votes.contains(id) &&
-        !is_silent(id, peer_state, confirmation.claimed_at))
+    if (holder != self_ || !peer_state.is_synced) continue;
+    if (const auto vote = confirmation.votes.find(id); vote != confirmation.votes.end()) {
+      deferred_count += vote->second ? 0 : 1;
+    } else if (is_silent(id, peer_state, confirmation.claimed_at)) {
+      ++silent_count;
+    } else {
       return;
+    }
   }
-  const lookup_result result = holder ? lookup_result::held : lookup_result::unavailable;
-  while (!confirmation.lookups.empty())
-    answer_first(confirmation, result, holder.value_or(node_id{}));
+  lookup_result result = holder ? lookup_result::held : lookup_result::unavailable;
+  if (holder == self_ && confirmation.needs_majority) {
+    const bool is_decided = silent_count == 0 || is_majority_without(silent_count + deferred_count);
+    confirmation.lacks_majority |= !is_decided;
+    if (!is_decided && has_quorum_ && checked_at_ < confirmation.lookups.front().second) return;
+    if (!is_decided || !has_quorum_) result = lookup_result::unavailable;
+  }
+  const node_id node = result == lookup_result::held ? holder.value_or(node_id{}) : node_id{};
+  while (!confirmation.lookups.empty()) answer_first(confirmation, result, node);
   confirmations_.erase(entry);
 }
 
@@ -334,11 +350,14 @@ void key_table::yield_to_rival(const std::string& key) {
   const record* const own = find(key, self_);
   if (own == nullptr) return;
   for (record& rival : records_.at(key)) {
-    if (departures_.contains(rival.node) || !outranks(rival, *own)) continue;
+    // The rival may have been confirmed meanwhile, so its age does not matter.
+    const bool is_beaten =
+        rival.node != self_ && rival.is_held && rival.terms.is_used && lacks_majority(key);
+    if (departures_.contains(rival.node) || !(is_beaten || outranks(rival, *own))) continue;
     const bool is_handover = rival.terms.since_us == own->terms.since_us &&
                              rival.terms.generation > own->terms.generation;
     const bool is_conflict = own->terms.is_used && !is_handover;
-    if (is_conflict && !challenge(key, own->terms, rival)) continue;
+    if (is_conflict && !is_beaten && !challenge(key, own->terms, rival)) continue;
     if (own->is_held && !own->terms.is_used) {
       if (displaced_.size() == displaced_max) displaced_.erase(displaced_.begin());
       displaced_.emplace(own->terms.since_us, own->terms.generation, key);
@@ -419,7 +438,16 @@ bool key_table::has_won(const pending_key& pending) {
     if (!is_silent(id, peer_state, pending.claimed_at)) return false;
     ++silent_count;
   }
-  return 2 * silent_count < peers_.size() + 1 && member_count_ - silent_count >= members_min_;
+  return is_majority_without(silent_count);
+}
+
+bool key_table::lacks_majority(const std::string& key) const {
+  const auto entry = confirmations_.find(key);
+  return entry != confirmations_.end() && entry->second.lacks_majority;
+}
+
+bool key_table::is_majority_without(std::size_t peer_count) const {
+  return 2 * peer_count < peers_.size() + 1 && member_count_ - peer_count >= members_min_;
 }
 
 void key_table::answer_first(pending_key& pending, lookup_result result, const node_id& node) {

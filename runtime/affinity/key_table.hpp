@@ -9,6 +9,8 @@
 //
 // A key that is made or marked as used has had no vote. Its `confirm` sends a claim and the hold
 // together. Each peer's answer follows its own holds, so of two makers at most one is confirmed.
+// If peers are silent, a made key needs the grants of a majority instead of their answers. A
+// maker that has had to wait for them gives way to any other maker.
 //
 // The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
 // bring them back under a new node. Afterwards they are free, so a partition can give a key two
@@ -116,6 +118,7 @@ class key_table {
     /// The `since_us` of this node's own tenure, once it has challenged this hold.
     std::optional<std::uint64_t> challenged_us{};
     bool is_confirmed = false;
+    bool needs_majority = false;  // True from `make` to `confirm`.
   };
   struct peer {
     bool has_service = false;  // False until the peer has listed its services.
@@ -134,6 +137,8 @@ class key_table {
     /// still on their way would otherwise make the rivals withdraw and claim without end.
     milliseconds retry_time{};
     std::map<node_id, bool> votes;  // True for a grant, and false for a deferred vote.
+    bool needs_majority = false;    // True for the confirmation of a made key.
+    bool lacks_majority = false;    // True once that confirmation has had to wait for a majority.
   };
 
   [[nodiscard]] static bool outranks(const record& a, const record& b);
@@ -159,7 +164,9 @@ class key_table {
   void grant_next(const std::string& key);
   void make(const std::string& key, const key_lookup& lookup, time_point now);
   void confirm(const std::string& key, const key_lookup& lookup, time_point now);
-  /// Answers the lookups of `confirm` once each peer has answered or is silent.
+  [[nodiscard]] bool lacks_majority(const std::string& key) const;
+  [[nodiscard]] bool is_majority_without(std::size_t peer_count) const;
+  /// Answers the lookups of `confirm` once each peer has answered, or may be left out as silent.
   void finish_confirmation(const std::string& key);
   /// Marks a peer as silent if its answer to this claim is overdue, and says whether it is silent.
   [[nodiscard]] bool is_silent(const node_id& peer_id, peer& peer_state, time_point claimed_at);

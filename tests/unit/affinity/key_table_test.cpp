@@ -83,6 +83,41 @@ TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstConfirmation) {
   EXPECT_EQ(nodes.ask(0, "free", lookup_mode::confirm), unavailable_answer);
 }
 
+TEST(KeyTable, OfTwoMakersThatCannotHearEachOtherOnlyOneIsConfirmed) {
+  for (const bool is_isolated : {false, true}) {
+    table_network nodes(3);
+    nodes.stalls = {{0, 1}, {1, 0}};
+    if (is_isolated) nodes.stalls = {{0, 1}, {1, 0}, {1, 2}, {2, 1}};
+    const auto make = [&](std::size_t node) {
+      nodes.locate(node, "game", lookup_mode::make);
+      return nodes.locate(node, "game", lookup_mode::confirm);
+    };
+    const auto first = make(0);
+    nodes.run();
+    const auto second = make(1);
+    nodes.run(2s);
+    EXPECT_EQ(nodes.answer(first), nodes.held_by(0));
+    EXPECT_EQ(nodes.answer(second), std::nullopt);
+    nodes.run(key_table::lookup_timeout);
+    EXPECT_EQ(nodes.answer(second), unavailable_answer);
+  }
+}
+
+TEST(KeyTable, AMakerThatWasCutOffDoesNotDisplaceAConfirmedKey) {
+  table_network nodes(3);
+  nodes.stalls = {{0, 1}, {1, 0}, {0, 2}, {2, 0}};
+  std::vector<std::uint64_t> numbers;
+  for (const std::size_t node : {0U, 1U}) {
+    nodes.locate(node, "game", lookup_mode::make);
+    numbers.push_back(nodes.locate(node, "game", lookup_mode::confirm));
+    nodes.run(1s);
+  }
+  nodes.stalls.clear();
+  nodes.run(1s);
+  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(1));
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
 TEST(KeyTable, OnlyItsHolderReleasesAKey) {
   table_network nodes(2);
   nodes.ask(0, "game");
