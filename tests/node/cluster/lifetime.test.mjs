@@ -419,9 +419,18 @@ describe('the life of the child', concurrently, () => {
       const clients = await deployment.spread(workers);
       const clean = (parent) => fs.readdirSync(parent, { withFileTypes: true }).forEach((entry) => {
         if (keepsFolders && entry.isDirectory()) clean(`${parent}/${entry.name}`);
-        else fs.rmSync(`${parent}/${entry.name}`, { recursive: true, force: true, maxRetries: 3 });
+        else fs.rmSync(`${parent}/${entry.name}`, { recursive: true, force: true });
       });
-      clean(folder);
+      // A worker may restore its files before their folder is removed.
+      await waitFor(() => {
+        try {
+          clean(folder);
+          return true;
+        } catch (error) {
+          if (error.code !== 'ENOTEMPTY') throw error;
+          return false;
+        }
+      }, 'a whole pass of the cleaner');
       workers.push(await deployment.forkServing());
       await united(workers);
       clients.push(await deployment.connect(workers.at(-1)));
