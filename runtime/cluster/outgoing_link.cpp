@@ -51,6 +51,16 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgenc
   return {};
 }
 
+void outgoing_link::insert_first(std::vector<bytes> records, time_point now) {
+  GOSSAMER_CHECK(sent_ == confirmed_);
+  for (bytes& record : records) (void)push(std::move(record), /*head=*/0, priority::control, now);
+  std::ranges::rotate(queue_, queue_.end() - std::ssize(records));
+  for (std::uint64_t* const mark : {&actor_end_, &losses_.stale_before}) {
+    if (*mark > confirmed_) *mark += records.size();
+  }
+  inserted_count_ += records.size();
+}
+
 std::optional<std::uint64_t> outgoing_link::first_removal() const {
   const auto found =
       std::ranges::find_if(queue_, [](const entry& queued) { return queued.removal != 0; });

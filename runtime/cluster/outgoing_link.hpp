@@ -55,6 +55,9 @@ class outgoing_link {
   /// Errors: errc::dropped, for an optional message.
   [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority urgency, time_point now,
                                 retention kind = retention::held, std::uint64_t removal = 0);
+  /// Queues held messages before all others, whose numbers grow by `inserted_count`. Nothing may
+  /// have been sent yet.
+  void insert_first(std::vector<bytes> records, time_point now);
   /// Makes sure that the messages queued so far with `priority::deferred` are sent by this time.
   void send_by(time_point deadline) { send_at_ = std::min(send_at_, deadline); }
   /// Sends a heartbeat now, which the peer answers with credit for all that it has. A new
@@ -137,6 +140,7 @@ class outgoing_link {
   [[nodiscard]] std::uint64_t confirmed() const { return confirmed_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }
   [[nodiscard]] std::uint64_t end() const { return confirmed_ + queue_.size(); }
+  [[nodiscard]] std::uint64_t inserted_count() const { return inserted_count_; }
   /// Returns the number that follows the last message whose loss would be a gap.
   [[nodiscard]] std::uint64_t owed_end() const { return std::max(held_end_, actor_end_); }
   /// Returns the number before which the peer has all messages, or knows that it lacks them.
@@ -182,6 +186,7 @@ class outgoing_link {
   std::uint64_t end_bytes_ = 0;
   std::uint64_t free_bytes_ = 0;  // The bytes of this session that no longer use the window.
   std::uint64_t acknowledged_ = 0;
+  std::uint64_t inserted_count_ = 0;
   std::uint64_t held_end_ = 0;  // The number after the last message of `retention::held`.
   std::uint64_t actor_end_ = 0;
   /// The number after the last message that is not paced or deferred.

@@ -206,13 +206,16 @@ void peer_channel::repeat_removals(time_point now) {
 }
 
 /// Queues the removals from before the two nodes met, because the peer may have had clients then.
-/// They lose their serials, since later removals may be ahead of them in the queue.
+/// They go before the messages that have waited for the peer's hello, and have no serials, which
+/// count from the meeting on.
 void peer_channel::send_earlier_removals(time_point now) {
   if (outgoing_.version() < version_holding) return;
+  std::vector<bytes> records;
   for (message& removal : context_.removals.from(0)) {
-    if (std::exchange(*serial_of(removal), 0) > removal_before_meeting_) return;
-    push_held(removal, now);
+    if (std::exchange(*serial_of(removal), 0) > removal_before_meeting_) break;
+    if (auto record = encode(removal, outgoing_.version())) records.push_back(std::move(*record));
   }
+  outgoing_.insert_first(std::move(records), now);
 }
 
 // The report counts as a removal, so that it outlasts a further overflow or hold.

@@ -27,6 +27,12 @@ class final_messages {
   struct link_end {
     std::uint64_t pushed = 0;  // See `outgoing_link::end`.
     std::uint64_t owed = 0;    // See `outgoing_link::owed_end`.
+    std::uint64_t inserted_count = 0;
+
+    /// Returns by how much the numbers of these messages have grown since.
+    [[nodiscard]] std::uint64_t shift_in(const cluster::outgoing_link& link) const {
+      return link.inserted_count() - inserted_count;
+    }
   };
 
   const cluster::exchange& links_;

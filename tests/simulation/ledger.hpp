@@ -29,10 +29,6 @@ class ledger {
   /// An event never entered the link although the receiver needed it, so a gap must follow.
   void owe_gap(const node_id& from, const node_id& to, time_point sent_at);
   [[nodiscard]] std::string heard(const node_id& from, const node_id& to, std::int64_t number);
-  /// Returns true if a later message has arrived.
-  [[nodiscard]] bool has_passed(const node_id& from, const node_id& to, std::int64_t number) {
-    return number < accounts_[{from, to}].last;
-  }
   void noticed(const node_id& at, const cluster::link_notice& n, time_point now);
   /// For two nodes that run, when all faults have ended and all messages have had time to arrive.
   [[nodiscard]] std::string settled(const node_id& from, const node_id& to);

@@ -82,12 +82,9 @@ void message_load::hear(const node_id& from, const message& m) {
     from_[from].inside = true;
     from_[from].gap = false;
   } else if (const auto* l = std::get_if<sockets_leave>(&m)) {
-    // A leave from before the two nodes met has no serial, and may follow later messages.
-    const std::int64_t number = number_in(l->rooms.at(0));
-    if (l->serial != 0 || !ledger_.has_passed(from, node_.self(), number))
-      heard_number(from, number);
+    heard_number(from, number_in(l->rooms.at(0)));
     from_[from].inside = false;
-    from_[from].gap = from_[from].may_repeat || l->serial == 0;
+    from_[from].gap = from_[from].may_repeat;
   } else if (const auto* c = std::get_if<count_sockets>(&m)) {
     heard_question(from, *c);
   } else if (const auto* a = std::get_if<broadcast_ack>(&m)) {

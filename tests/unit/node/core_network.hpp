@@ -74,7 +74,10 @@ class core_network {
       if (const auto* const event = std::get_if<cluster::broadcast>(&d.content))
         heard += event->image.json.view();
       if (std::holds_alternative<cluster::barrier>(d.content)) heard += '|';
-      if (std::holds_alternative<cluster::sockets_leave>(d.content)) ++removal_count;
+      if (std::holds_alternative<cluster::sockets_leave>(d.content)) {
+        ++removal_count;
+        heard_before_removal = heard;
+      }
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {
@@ -98,6 +101,7 @@ class core_network {
     node_core core;
     std::deque<std::function<void(node_core&, time_point)>> arrived;
     std::string heard;
+    std::string heard_before_removal;
     std::vector<gap_cause> gaps;
     std::size_t batch_count = 0;  // that it has sent
     std::size_t removal_count = 0;

@@ -134,6 +134,24 @@ TEST_F(Removals, OfANodeThatHasServedApartArriveWhenItMeetsTheCluster) {
   EXPECT_EQ(node(4).missed_removal_count, 0U);
 }
 
+TEST_F(Removals, FromBeforeTheMeetingGoBeforeTheEventsThatHaveWaitedForTheLink) {
+  cut_off = {4};
+  start_with_client(4);
+  pass(10s);
+  node(3).remove();
+  cut_off.clear();
+  ASSERT_TRUE(pass(60s, [&] { return !node(4).core.others().empty(); }));
+  cut_off = {4};
+  cuts_only_links = true;
+  ASSERT_TRUE(pass(5s, [&] { return node(3).core.exchange().is_up(node(4).core.self().id); }));
+  ASSERT_EQ(node(4).removal_count, 0U);
+  node(3).emit(1, "secret");
+  heal();
+  EXPECT_EQ(node(4).heard, "secret");
+  EXPECT_EQ(node(4).removal_count, 1U);
+  EXPECT_EQ(node(4).heard_before_removal, "");
+}
+
 TEST_F(Removals, FromBeforeItsStartDoNotReachALateNode) {
   node(1).remove();
   pass(1s);
