@@ -29,6 +29,7 @@ void join_rule::update(const membership::swim& members, const cluster::exchange&
   }
   joined_at_ = has_name ? now : time_point::max();
   search_until_.reset();
+  has_met_member_ = false;
   lists_.clear();
 }
 
