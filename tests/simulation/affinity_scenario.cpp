@@ -55,6 +55,7 @@ std::unique_ptr<node> affinity_scenario::make(environment& env, const boot_info&
   world_->persist_epoch(boot.machine, child->swim().self().epoch);
   worker.attach(*child);
   unsettled_at_ = world_->now();
+  find_minority();  // The new node may complete a majority before the next watch.
   return child;
 }
 
