@@ -80,6 +80,7 @@ export class JobsTrial extends Hosts {
   async #during(kindOfFault, action) {
     const fault = { kind: kindOfFault, from: now() };
     this.faults.push(fault);
+    await this.#answered();  // The answers follow the earlier notes, so none of those is in flight at the fault.
     await action();
     await this.heal();
     await this.holder();
