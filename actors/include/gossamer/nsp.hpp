@@ -362,7 +362,8 @@ args answer_of(const Ts&... value) {
 }
 template <class... Ts>
 args answer_of(const values<Ts...>& answer) {
-  return std::apply([](const auto&... parts) { return answer_of(parts...); }, answer);
+  return std::apply([](const auto&... parts) { return answer_of(parts...); },
+                    static_cast<const std::tuple<Ts...>&>(answer));
 }
 }  // namespace detail
 
@@ -371,6 +372,7 @@ nsp& nsp::on_server_event(const typed_event<Answer, Arguments...>& contract, Han
   detail::check_handler<Handler>(contract);
   using returned = typename detail::signature<Handler>::result;
   using arguments = values<Arguments...>;
+  using tuple = typename arguments::tuple;  // From C++23 on, std::apply takes no derived class.
   constexpr bool is_suitable = std::is_invocable_v<Handler&, Arguments...>;
   static_assert(is_suitable,
                 "gossamer: the handler of a typed server event takes all of its arguments, and no "
@@ -382,13 +384,14 @@ nsp& nsp::on_server_event(const typed_event<Answer, Arguments...>& contract, Han
                            [function = std::move(handler)](args incoming) mutable -> returned {
                              // The parameters are a variable, so that they live as long as the
                              // handler's task.
-                             auto parameters = detail::result_in<arguments>(incoming).value();
+                             tuple parameters = detail::result_in<arguments>(incoming).value();
                              co_return co_await std::apply(function, std::move(parameters));
                            });
   } else {
     return on_server_event(
         contract.name, [function = std::move(handler)](const args& incoming) mutable {
-          return std::apply(function, detail::result_in<arguments>(incoming).value());
+          return std::apply(function,
+                            static_cast<tuple&&>(detail::result_in<arguments>(incoming).value()));
         });
   }
 }
