@@ -131,7 +131,8 @@ constexpr std::uint32_t big_max = 64'000'000;
 task<json::value> use_each(socket s, json::value o) {
   const auto visitors = gossamer::nsp_of(s).in("each");
   json::array all;
-  for (const auto& one : co_await target(s, o).fetch_sockets()) {
+  const auto found = co_await target(s, o).fetch_sockets();
+  for (const auto& one : found) {
     const auto answer = co_await one.ask<std::string>("found?");
     (void)one.join("each");
     const auto joined = co_await visitors.fetch_sockets();

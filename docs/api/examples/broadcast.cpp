@@ -210,8 +210,8 @@ TEST_F(ApiBroadcast, FetchSockets) {
   // example: broadcast_operator::fetch_sockets
   io.on("who is here", [](gossamer::socket client) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> ids;
-    for (const auto& member : co_await client.to("desk").fetch_sockets())
-      ids.push_back(member.id());
+    const auto members = co_await client.to("desk").fetch_sockets();
+    for (const auto& member : members) ids.push_back(member.id());
     co_return ids;
   });
   // end
@@ -318,7 +318,8 @@ TEST_F(ApiBroadcast, RemoteSocketState) {
   // example: remote_socket::handshake
   io.on("describe", [](gossamer::socket client) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> lines;
-    for (const auto& member : co_await client.to("desk").fetch_sockets()) {
+    const auto members = co_await client.to("desk").fetch_sockets();
+    for (const auto& member : members) {
       lines.push_back(member.id() + " in " + std::to_string(member.rooms().size()) + " rooms, " +
                       member.data_json() + " from " + std::string(member.handshake().address()));
     }
@@ -382,7 +383,8 @@ TEST_F(ApiBroadcast, RemoteSocketAsks) {
   // example: remote_socket::emit_with_ack, remote_socket::timeout, remote_socket::ask
   io.on("neighbours", [](gossamer::socket client) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> names;
-    for (const auto& member : co_await client.to("desk").fetch_sockets()) {
+    const auto members = co_await client.to("desk").fetch_sockets();
+    for (const auto& member : members) {
       const auto name = co_await member.emit_with_ack("name?");  // result<args>
       const auto age = co_await member.timeout(10ms).ask<int>("age?");
       names.push_back(std::string(name->raw(0)) + (age ? "" : ", age unknown"));
