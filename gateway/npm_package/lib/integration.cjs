@@ -336,4 +336,4 @@ class Integration {
   }
 }
 
-module.exports = { Integration };
+exports.Integration = Integration;

@@ -22,7 +22,10 @@ function limitErrorOf(missing) {
 /** @type {(missing: string[]) => Error} The timeout is Socket.IO's own error, which has no code. */
 const failureOf = (missing) => limitErrorOf(missing) ?? new Error('operation has timed out');
 
-/** @type {(operator: import('../base/internals.cjs').BroadcastOperator) => operator is OwnOperator} */
+/**
+ * @param {import('../base/internals.cjs').BroadcastOperator} operator
+ * @returns {operator is OwnOperator}
+ */
 const isOwn = (operator) => 'askRemoteClients' in operator.adapter;
 
 /**

@@ -29,4 +29,4 @@ class ClaimBatches {
   }
 }
 
-module.exports = { ClaimBatches };
+exports.ClaimBatches = ClaimBatches;

@@ -105,4 +105,4 @@ class Commands {
   }
 }
 
-module.exports = { Commands };
+exports.Commands = Commands;

@@ -202,4 +202,6 @@ class Mirror {
   }
 }
 
-module.exports = { Mirror, firstClusterAckId, mirrorOf };
+exports.Mirror = Mirror;
+exports.firstClusterAckId = firstClusterAckId;
+exports.mirrorOf = mirrorOf;

@@ -202,4 +202,5 @@ class Recovery {
   }
 }
 
-module.exports = { Recovery, offsetMarker };
+exports.Recovery = Recovery;
+exports.offsetMarker = offsetMarker;

@@ -22,7 +22,7 @@ class RedisSubscription {
     if (this.#hasStarted && key !== this.#key) {
       throw withCode('called_too_late', new Error('socket.io-gossamer: set redisKey before the server listens'));
     }
-    this.#key = key;
+    this.#key = /** @type {string} */ (key);
   }
 
   open() {
@@ -62,4 +62,4 @@ class RedisSubscription {
   }
 }
 
-module.exports = { RedisSubscription };
+exports.RedisSubscription = RedisSubscription;

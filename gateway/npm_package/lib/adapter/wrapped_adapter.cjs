@@ -180,6 +180,12 @@ function sendThroughWrapper(sockets, frames, compress) {
   }
 }
 
-module.exports = {
-  OldPeers, adapterListeners, askThroughPeers, decode, messageOf, receiveBroadcast, sendThroughWrapper, viewOf, watchAdapterClass,
-};
+exports.OldPeers = OldPeers;
+exports.adapterListeners = adapterListeners;
+exports.askThroughPeers = askThroughPeers;
+exports.decode = decode;
+exports.messageOf = messageOf;
+exports.receiveBroadcast = receiveBroadcast;
+exports.sendThroughWrapper = sendThroughWrapper;
+exports.viewOf = viewOf;
+exports.watchAdapterClass = watchAdapterClass;

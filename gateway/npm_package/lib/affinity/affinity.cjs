@@ -316,4 +316,4 @@ class Affinity {
   }
 }
 
-module.exports = { Affinity };
+exports.Affinity = Affinity;

@@ -215,4 +215,4 @@ class LocalKeys {
   }
 }
 
-module.exports = { LocalKeys };
+exports.LocalKeys = LocalKeys;

@@ -174,6 +174,13 @@ function unpackArguments(bytes) {
   return args.slice(0, count);
 }
 
-module.exports = {
-  Copier, isResource, nameOfNamespace, nameOfRoom, namesOfRooms, pack, packArguments, roomOfName, unpack, unpackArguments,
-};
+exports.Copier = Copier;
+exports.isResource = isResource;
+exports.nameOfNamespace = nameOfNamespace;
+exports.nameOfRoom = nameOfRoom;
+exports.namesOfRooms = namesOfRooms;
+exports.pack = pack;
+exports.packArguments = packArguments;
+exports.roomOfName = roomOfName;
+exports.unpack = unpack;
+exports.unpackArguments = unpackArguments;

@@ -232,4 +232,9 @@ class BatchSplitter {
   }
 }
 
-module.exports = { BatchSplitter, Reader, Writer, asFrame, asList, lengthBytes };
+exports.BatchSplitter = BatchSplitter;
+exports.Reader = Reader;
+exports.Writer = Writer;
+exports.asFrame = asFrame;
+exports.asList = asList;
+exports.lengthBytes = lengthBytes;

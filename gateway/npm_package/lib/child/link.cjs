@@ -421,4 +421,5 @@ class Link {
   }
 }
 
-module.exports = { Link, abortSiblingLinks };
+exports.Link = Link;
+exports.abortSiblingLinks = abortSiblingLinks;

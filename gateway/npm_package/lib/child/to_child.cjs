@@ -276,4 +276,5 @@ function encodeUpgrade(upgrade) {
     .number(pipe).text(socketOffer).flag(upgrade.isPipeLink).take().subarray(lengthBytes);
 }
 
-module.exports = { ToChild, encodeUpgrade };
+exports.ToChild = ToChild;
+exports.encodeUpgrade = encodeUpgrade;

@@ -198,7 +198,7 @@ function announce(server, socket, isEncrypted) {
   const isOwn = (/** @type {unknown} */ listener) => listener === Reflect.get(http, '_connectionListener')
     || serverListeners?.includes(listener);
   for (const listener of [...server.rawListeners('connection'), ...server.rawListeners('secureConnection')]) {
-    if (!isOwn(listener)) unguarded(() => listener.call(server, socket));
+    if (!isOwn(listener)) unguarded(() => Reflect.apply(listener, server, [socket]));
   }
 }
 

@@ -549,4 +549,6 @@ function interceptWrites(prototype, name) {
   }, adapt);
 }
 
-module.exports = { Connection, faultDescriptions, interceptWrites };
+exports.Connection = Connection;
+exports.faultDescriptions = faultDescriptions;
+exports.interceptWrites = interceptWrites;

@@ -100,4 +100,4 @@ class Output {
   }
 }
 
-module.exports = { Output };
+exports.Output = Output;

@@ -275,4 +275,5 @@ class LinkedPipes {
   }
 }
 
-module.exports = { LinkedPipes, Pipe };
+exports.LinkedPipes = LinkedPipes;
+exports.Pipe = Pipe;

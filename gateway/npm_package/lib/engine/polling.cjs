@@ -205,4 +205,4 @@ class RelayedRequest {
   }
 }
 
-module.exports = { RelayedRequest };
+exports.RelayedRequest = RelayedRequest;

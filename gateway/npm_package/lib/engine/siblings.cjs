@@ -112,4 +112,5 @@ class Siblings {
   }
 }
 
-module.exports = { Sibling, Siblings };
+exports.Sibling = Sibling;
+exports.Siblings = Siblings;

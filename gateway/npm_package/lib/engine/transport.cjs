@@ -152,4 +152,4 @@ class Transport extends EventEmitter {
   }
 }
 
-module.exports = { Transport };
+exports.Transport = Transport;

@@ -47,4 +47,4 @@ class UnsentResponses {
   }
 }
 
-module.exports = { UnsentResponses };
+exports.UnsentResponses = UnsentResponses;

@@ -247,4 +247,4 @@ class Upgrades {
   }
 }
 
-module.exports = { Upgrades };
+exports.Upgrades = Upgrades;

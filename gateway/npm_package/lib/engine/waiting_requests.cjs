@@ -82,4 +82,4 @@ class WaitingRequests {
   }
 }
 
-module.exports = { WaitingRequests };
+exports.WaitingRequests = WaitingRequests;

@@ -176,7 +176,17 @@ function groupToEmit(name) {
     + 'so it reaches none. Name the port of one group in GOSSAMER_GROUP, or give each its own path'));
 }
 
-module.exports = {
-  ServerName, applicationName, cluster, groupToEmit, groupToServe, hasCluster, hasMembers, identityOf, isUnderRun, isWorker,
-  mayHavePeers, noteRun, privateFolder, textOfAddress,
-};
+exports.ServerName = ServerName;
+exports.applicationName = applicationName;
+exports.cluster = cluster;
+exports.groupToEmit = groupToEmit;
+exports.groupToServe = groupToServe;
+exports.hasCluster = hasCluster;
+exports.hasMembers = hasMembers;
+exports.identityOf = identityOf;
+exports.isUnderRun = isUnderRun;
+exports.isWorker = isWorker;
+exports.mayHavePeers = mayHavePeers;
+exports.noteRun = noteRun;
+exports.privateFolder = privateFolder;
+exports.textOfAddress = textOfAddress;

@@ -140,4 +140,6 @@ class SharedListeners {
   }
 }
 
-module.exports = { SharedListeners, endKeepAlive, stopAccepting };
+exports.SharedListeners = SharedListeners;
+exports.endKeepAlive = endKeepAlive;
+exports.stopAccepting = stopAccepting;

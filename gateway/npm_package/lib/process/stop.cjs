@@ -114,6 +114,7 @@ function reportLosses(endsWork) {
 
 /** A port with rules keeps its idle connections: it passes their requests on, and a lost request could end a game. */
 function closeIdleAtPlainPorts() {
+  /** @type {unknown[]} */
   const ruledServers = servingIntegrations().filter(({ affinity }) => affinity)
     .flatMap(({ lifetime }) => [...lifetime.engines.values()]);
   listeners.closeIdle((socket) => listeners.isOfProxy(socket) || ruledServers.includes(Reflect.get(socket, 'server')));

@@ -231,4 +231,8 @@ function childAfterClose({ isStopping, isLastEngine, isListening, hasCluster }) 
   return isListening && hasCluster ? 'serve' : 'close';
 }
 
-module.exports = { StopState, awaitsChild, awaitsKeys, childAfterClose, needsListener };
+exports.StopState = StopState;
+exports.awaitsChild = awaitsChild;
+exports.awaitsKeys = awaitsKeys;
+exports.childAfterClose = childAfterClose;
+exports.needsListener = needsListener;

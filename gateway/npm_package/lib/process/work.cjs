@@ -31,7 +31,8 @@ const isPending = (promise) =>
 
 /**
  * The promises of Bluebird and Q show their state. A call of `then` on another object could start a query.
- * @type {(result: any) => result is Promise<unknown>}
+ * @param {any} result
+ * @returns {result is Promise<unknown>}
  */
 const isWatchable = (result) =>
   isPromise(result) || (typeof result?.isPending === 'function' && typeof result.then === 'function');
@@ -160,4 +161,10 @@ function takeLosses() {
   return losses;
 }
 
-module.exports = { Work, countBusyClients, dismiss, noteCut, sweepWork, takeLosses, workHooks };
+exports.Work = Work;
+exports.countBusyClients = countBusyClients;
+exports.dismiss = dismiss;
+exports.noteCut = noteCut;
+exports.sweepWork = sweepWork;
+exports.takeLosses = takeLosses;
+exports.workHooks = workHooks;

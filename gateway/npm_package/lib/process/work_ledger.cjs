@@ -79,4 +79,4 @@ class ClientWork {
   }
 }
 
-module.exports = { ClientWork };
+exports.ClientWork = ClientWork;

@@ -97,4 +97,4 @@ class HeldPorts {
   }
 }
 
-module.exports = { HeldPorts };
+exports.HeldPorts = HeldPorts;

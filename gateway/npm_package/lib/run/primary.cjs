@@ -204,4 +204,4 @@ class Primary {
   }
 }
 
-module.exports = { Primary };
+exports.Primary = Primary;

@@ -348,4 +348,4 @@ class Supervisor {
   }
 }
 
-module.exports = { Supervisor };
+exports.Supervisor = Supervisor;

@@ -485,4 +485,4 @@ class Child {
   }
 }
 
-module.exports = { Child };
+exports.Child = Child;

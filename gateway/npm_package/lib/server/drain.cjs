@@ -186,4 +186,4 @@ class Drain {
   }
 }
 
-module.exports = { Drain };
+exports.Drain = Drain;

@@ -73,4 +73,6 @@ class DrainState {
   }
 }
 
-module.exports = { DrainState, stepMs, usualClientsPerMs };
+exports.DrainState = DrainState;
+exports.stepMs = stepMs;
+exports.usualClientsPerMs = usualClientsPerMs;

@@ -282,4 +282,4 @@ class Inbox {
   }
 }
 
-module.exports = { Inbox };
+exports.Inbox = Inbox;

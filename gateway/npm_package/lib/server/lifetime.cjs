@@ -393,4 +393,4 @@ class Lifetime {
   }
 }
 
-module.exports = { Lifetime };
+exports.Lifetime = Lifetime;

@@ -87,4 +87,4 @@ class Receipts {
   }
 }
 
-module.exports = { Receipts };
+exports.Receipts = Receipts;

@@ -215,4 +215,4 @@ class KeyLife {
   }
 }
 
-module.exports = { KeyLife };
+exports.KeyLife = KeyLife;

@@ -112,4 +112,4 @@ class KeySearch {
   }
 }
 
-module.exports = { KeySearch };
+exports.KeySearch = KeySearch;

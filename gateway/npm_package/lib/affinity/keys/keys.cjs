@@ -575,4 +575,8 @@ function closeMembers({ members }) {
   for (const member of [...members]) callApplication(() => member.close());
 }
 
-module.exports = { HeldKey, Keys, callApplication, claimantOf, usualKeysMax };
+exports.HeldKey = HeldKey;
+exports.Keys = Keys;
+exports.callApplication = callApplication;
+exports.claimantOf = claimantOf;
+exports.usualKeysMax = usualKeysMax;

@@ -69,4 +69,5 @@ function warnOfStaleLoad() {
     + "state. The key's clients are closed, and it is loaded again. Let load call signal.throwIfAborted() after it has read");
 }
 
-module.exports = { Loader, warnOfStaleLoad };
+exports.Loader = Loader;
+exports.warnOfStaleLoad = warnOfStaleLoad;

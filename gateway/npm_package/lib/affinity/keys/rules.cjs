@@ -177,4 +177,10 @@ const applicationKey = ({ numberKeys }, key) => (numberKeys && String(Number(key
 /** @type {(rule: Function | undefined) => boolean} true if the rule may use `this`, which is the socket */
 const readsSocket = (rule) => /\bthis\b/.test(String(rule));
 
-module.exports = { Refusal, applicationKey, asKey, keyOf, readRules, readsSocket, warnOfNumber };
+exports.Refusal = Refusal;
+exports.applicationKey = applicationKey;
+exports.asKey = asKey;
+exports.keyOf = keyOf;
+exports.readRules = readRules;
+exports.readsSocket = readsSocket;
+exports.warnOfNumber = warnOfNumber;

@@ -32,4 +32,4 @@ class TimerWheel {
   }
 }
 
-module.exports = { TimerWheel };
+exports.TimerWheel = TimerWheel;

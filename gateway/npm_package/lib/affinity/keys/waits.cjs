@@ -56,4 +56,7 @@ class Condition {
   }
 }
 
-module.exports = { Condition, afterTicks, waitWhile, within };
+exports.Condition = Condition;
+exports.afterTicks = afterTicks;
+exports.waitWhile = waitWhile;
+exports.within = within;

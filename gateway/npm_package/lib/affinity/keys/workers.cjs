@@ -131,4 +131,4 @@ class Workers extends EventEmitter {
   }
 }
 
-module.exports = { Workers };
+exports.Workers = Workers;

@@ -57,4 +57,4 @@ class CloseLimits {
   }
 }
 
-module.exports = { CloseLimits };
+exports.CloseLimits = CloseLimits;

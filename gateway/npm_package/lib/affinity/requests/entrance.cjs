@@ -405,4 +405,5 @@ class Entrance {
   }
 }
 
-module.exports = { Entrance, hasRules };
+exports.Entrance = Entrance;
+exports.hasRules = hasRules;

@@ -150,4 +150,9 @@ for (const name of ['setNoDelay', 'setKeepAlive', 'ref', 'unref']) {
   });
 }
 
-module.exports = { RemoteSocket, applyHead, copyRequest, hasBody, requestWithoutBody, urlOf };
+exports.RemoteSocket = RemoteSocket;
+exports.applyHead = applyHead;
+exports.copyRequest = copyRequest;
+exports.hasBody = hasBody;
+exports.requestWithoutBody = requestWithoutBody;
+exports.urlOf = urlOf;

@@ -65,4 +65,4 @@ class TunnelReader {
   }
 }
 
-module.exports = { TunnelReader };
+exports.TunnelReader = TunnelReader;

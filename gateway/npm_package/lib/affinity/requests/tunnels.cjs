@@ -191,4 +191,5 @@ class Tunnels {
   }
 }
 
-module.exports = { Tunnel, Tunnels };
+exports.Tunnel = Tunnel;
+exports.Tunnels = Tunnels;

@@ -227,4 +227,6 @@ async function receiveMove(affinity, move) {
   return verdict;
 }
 
-module.exports = { Arrival, assumeIdentity, receiveMove };
+exports.Arrival = Arrival;
+exports.assumeIdentity = assumeIdentity;
+exports.receiveMove = receiveMove;

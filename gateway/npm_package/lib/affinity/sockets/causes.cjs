@@ -34,4 +34,5 @@ class Cause {
 
 const currentCause = () => storage.getStore();
 
-module.exports = { Cause, currentCause };
+exports.Cause = Cause;
+exports.currentCause = currentCause;

@@ -106,4 +106,4 @@ class Collisions {
   }
 }
 
-module.exports = { Collisions };
+exports.Collisions = Collisions;

@@ -170,4 +170,4 @@ class CommandLog {
   }
 }
 
-module.exports = { CommandLog };
+exports.CommandLog = CommandLog;

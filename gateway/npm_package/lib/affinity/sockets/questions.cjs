@@ -102,4 +102,4 @@ class Questions {
   }
 }
 
-module.exports = { Questions };
+exports.Questions = Questions;

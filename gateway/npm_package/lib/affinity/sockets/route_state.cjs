@@ -245,4 +245,5 @@ class RouteState {
   }
 }
 
-module.exports = { RouteState, handlerWaitMs };
+exports.RouteState = RouteState;
+exports.handlerWaitMs = handlerWaitMs;

@@ -286,4 +286,4 @@ class SessionRouter {
   }
 }
 
-module.exports = { SessionRouter };
+exports.SessionRouter = SessionRouter;

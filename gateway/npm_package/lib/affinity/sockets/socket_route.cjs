@@ -548,4 +548,4 @@ class SocketRoute {
   }
 }
 
-module.exports = { SocketRoute };
+exports.SocketRoute = SocketRoute;

@@ -59,4 +59,4 @@ class StrayBroadcasts {
   }
 }
 
-module.exports = { StrayBroadcasts };
+exports.StrayBroadcasts = StrayBroadcasts;

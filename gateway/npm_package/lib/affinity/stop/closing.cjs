@@ -99,4 +99,4 @@ class Closing {
   }
 }
 
-module.exports = { Closing };
+exports.Closing = Closing;

@@ -42,4 +42,4 @@ class DelayedClose {
   }
 }
 
-module.exports = { DelayedClose };
+exports.DelayedClose = DelayedClose;

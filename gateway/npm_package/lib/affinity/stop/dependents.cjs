@@ -262,4 +262,4 @@ class Dependents {
   }
 }
 
-module.exports = { Dependents };
+exports.Dependents = Dependents;

@@ -462,4 +462,4 @@ class Handover {
   }
 }
 
-module.exports = { Handover };
+exports.Handover = Handover;
