@@ -24,7 +24,8 @@ for file in bin/gossamer "lib/gossamer/$addon" share/doc/gossamer/LICENSE \
   share/gossamer/{web/index.html,client/{socket.io.js,NOTICES,.admin-ui/index.html}}; do
   [[ -f $prefix/$file ]] || die "$prefix lacks $file"
 done
-for tool in g++ patchelf strip objdump dpkg-query; do
+compiler=/usr/bin/g++  # The launcher contains parts of this compiler's libraries, whose licences Debian's packages have.
+for tool in "$compiler" patchelf strip objdump dpkg-query; do
   command -v "$tool" > /dev/null || die "needs $tool: run deploy/install-deps.sh --package on Debian or Ubuntu"
 done
 
@@ -107,13 +108,14 @@ mkdir -p "$top"/{bin,glibc,lib,libexec,share} "$licenses" "$folder"
 cp -RL "$prefix/share/gossamer" "$top/share/"
 if [[ -d $prefix/share/man ]]; then cp -RL "$prefix/share/man" "$top/share/"; fi
 echo "While this file exists, bin/gossamer serves the folders beside it by default." > "$top/share/gossamer/relocatable"
-g++ -std=c++20 -Os -Wall -Wextra -static-pie -s -Wl,--gc-sections -o "$top/bin/gossamer" "$launcher"
+"$compiler" -std=c++23 -Os -Wall -Wextra -static-pie -s -Wl,--gc-sections -o "$top/bin/gossamer" "$launcher"
 strip -o "$top/libexec/gossamer" "$prefix/bin/gossamer"
 strip -o "$top/bin/$addon" "$prefix/lib/gossamer/$addon"  # socket.io-gossamer loads it from the folder of the program.
 # Unlike DT_RUNPATH, DT_RPATH also applies to the libraries' own dependencies. Unlike LD_LIBRARY_PATH, no child inherits it.
 patchelf --force-rpath --set-rpath "\$ORIGIN/../lib" "$top/libexec/gossamer"
 
-libraries=$(libraries_of ldd "$prefix/bin/gossamer")
+# The loader's cache may prefer the libraries of a compiler that is not Debian's.
+libraries=$(libraries_of env LD_LIBRARY_PATH="/usr/lib/$("$compiler" -print-multiarch)" ldd "$prefix/bin/gossamer")
 while read -r library path; do
   if [[ $library =~ $of_the_system ]]; then bundle "$path" "glibc/$library"; else bundle "$path" "lib/$library"; fi
 done <<< "$libraries"
@@ -151,7 +153,7 @@ Updates of your system do not reach them, but you may replace them.
 glibc and some others are under the LGPL. libstdc++ and libgcc are under the GPL with the GCC Runtime Library Exception.
 If you pass these files on, offer their source too. "apt-get source PACKAGE=VERSION" fetches it on that system.
 bin/gossamer contains parts of glibc, libstdc++ and libgcc. To link it with others, run:
-    g++ -std=c++20 -static-pie -o bin/gossamer licenses/launcher.cpp
+    g++ -std=c++23 -static-pie -o bin/gossamer licenses/launcher.cpp
 licenses/INDEX names the licence file and the source package of each library.
 The texts that those files refer to are in licenses/common-licenses.
 licenses/npm.txt covers the browser client and the Admin UI.
