@@ -1,4 +1,6 @@
 # Programs and files of the releases, against this tree.
+set(CMAKE_CXX_STANDARD 20)  # The released programs are written in it.
+set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)  # The tests' precompiled header is for C++23.
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(python_path PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/program)
 gossamer_suite(compat_program COMMAND ${python} program_test.py -k{filter} ENVIRONMENT ${program} ${python_path})

@@ -59,7 +59,7 @@ def batches(tree, names):
 def job_of(tree, tool, linted, batch):
     *others, last = batch
     settings = tree.root / ".clang-tidy"
-    flags = [flag for flag in compile_flags(tree.root) if not flag.startswith("-W")]
+    flags = [flag for flag in compile_flags(tree.root, "c++2b") if not flag.startswith("-W")]
     flags += [*string_macros(tree, last), "-x", "c++", "-Wno-pragma-once-outside-header"]
     flags += [word for name in others for word in ("-include", str(tree.root / name))]
     files = sorted({file for name in batch for file in tree.closure(name) if file in linted})

@@ -47,10 +47,11 @@ def problems_of(command, folder, findings=(1,), env=None):
     return problems
 
 
-def compile_flags(root):
+def compile_flags(root, standard="c++20"):
+    """The default standard is the oldest that the public headers support."""
     public = sorted({*Path(root).glob("*/include"), *Path(root).glob("*/*/include")})
-    return ["-std=c++20", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED", "-Wall", "-Wextra",
-            "-isystem", "/usr/include/postgresql"]
+    return [f"-std={standard}", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED",
+            "-Wall", "-Wextra", "-isystem", "/usr/include/postgresql"]
 
 
 def input_hash(tree, name, tool, *settings):
