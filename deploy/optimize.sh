@@ -3,7 +3,7 @@
 #
 #   deploy/optimize.sh GENERATOR
 #
-# GENERATOR is a plain build of the program, which generates the load of the training. Needs g++, Node 18 or later, npm and openssl.
+# GENERATOR is a plain build of the program, which generates the load of the training. Needs g++, Node 26, npm and openssl.
 # It downloads the source of CAF once. The training uses only the loopback interface.
 set -euo pipefail
 

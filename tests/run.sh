@@ -6,7 +6,7 @@
 #   tests/run.sh --list           the names of the suites
 #   tests/run.sh --quick          only the unit tests of pure code
 #   tests/run.sh --full           with ASan and UBSan, plus the slow cases, linters, simulations, consumer and
-#                                 compatibility builds, and the corpora of the fuzz targets; tests/node runs on Node 24
+#                                 compatibility builds, and the corpora of the fuzz targets
 #   tests/run.sh --ci [MINUTES]   the linters and the default tier of --full, and then the suites that the changes select,
 #                                 as far as the whole run stays within MINUTES (default: 45). It names the others
 #   tests/run.sh --fuzz SECONDS   only the fuzz targets, each for that long
@@ -98,9 +98,23 @@ summary() { python3 -B tests/runner/summary.py "$@"; }
 plan() { python3 -B tests/runner/plan.py "$1" "build/$preset" "${@:2}" "${reports[@]}"; }
 pattern_of() { (IFS='|' && echo "^($*)\$"); }
 
-# Installs the Node and Python packages of each folder, again only if their list has changed.
+# Puts Node 26 and its npm first in PATH. Their own folder stays out of PATH, because it may have other tools, such as openssl.
+select_node() {
+  local program tool
+  [[ $(node --version 2> /dev/null) != v26.* ]] || return 0
+  program=$(tests/node/find-node.sh 26) || fail "the tests need Node 26"
+  mkdir -p build/node
+  ln -sfn "$program" build/node/node
+  for tool in npm npx; do
+    if [[ -e ${program%/*}/$tool ]]; then ln -sfn "${program%/*}/$tool" "build/node/$tool"; fi
+  done
+  PATH=$PWD/build/node:$PATH
+}
+
+# Installs the Node and Python packages of each folder, again only if their list or the version of Python has changed.
 install_packages() {
-  local folder into
+  local folder into stamp
+  stamp=.python/.installed-$(python3 -c 'import sys; print(sys.implementation.cache_tag)')
   for folder in deploy/client tests/clients tests/node tests/redis tests/browser tests/tidy; do
     into=$folder/node_modules
     if ! cmp -s "$folder/package-lock.json" "$into/.installed"; then
@@ -108,12 +122,12 @@ install_packages() {
       (cd "$folder" && npm ci --loglevel=error --no-audit --no-fund > /dev/null) || fail "npm ci failed in $folder"
       cp "$folder/package-lock.json" "$into/.installed"
     fi
-    if [[ -e $folder/requirements.txt ]] && ! cmp -s "$folder/requirements.txt" "$into/.python/.installed"; then
+    if [[ -e $folder/requirements.txt ]] && ! cmp -s "$folder/requirements.txt" "$into/$stamp"; then
       say "pip install in $folder"
       rm -rf "$into/.python"
       python3 -m pip install -q --disable-pip-version-check --no-deps --root-user-action=ignore --target "$into/.python" \
         -r "$folder/requirements.txt" || fail "pip install failed in $folder"
-      cp "$folder/requirements.txt" "$into/.python/.installed"
+      cp "$folder/requirements.txt" "$into/$stamp"
     fi
   done
 }
@@ -164,8 +178,6 @@ repeat_failed() {
 configure_sanitized() {
   configure asan -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
   rm -f build/asan/report-*.xml
-  # Without Node 24, the suites of tests/node run on the machine's Node, and the suite node_24 names the remedy.
-  if tests/node/find-node.sh 24 > /dev/null; then export TEST_NODE=${TEST_NODE:-24}; fi
 }
 
 # run_batch WHAT NAME...: the tier full runs after the others, so that no compiler takes the CPU from a server under test.
@@ -187,7 +199,7 @@ ci() {
     say "a linter has failed, so nothing else is built or tested"
     return
   fi
-  mapfile -t names < <(suites -L '^default$' -LE '^tidy$' && suites -R '^node_24$')
+  mapfile -t names < <(suites -L '^default$' -LE '^tidy$')
   run_batch "the default tier" "${names[@]}"
   # Each batch ends up in a report, and the time runs out even if one does not.
   while true; do
@@ -266,6 +278,7 @@ tsan() {
 }
 
 deploy/install-deps.sh --tests >&2
+select_node
 install_packages
 case $mode in
   --default)

@@ -63,21 +63,21 @@ jobs:
       - uses: actions/setup-node@v6
         if: contains(inputs.arguments, 'node_matrix')
         with:
+          node-version: 20
+
+      - uses: actions/setup-node@v6
+        if: contains(inputs.arguments, 'node_matrix')
+        with:
           node-version: 22
 
       - uses: actions/setup-node@v6
         if: contains(inputs.arguments, 'node_matrix')
         with:
-          node-version: 26
-
-      - uses: actions/setup-node@v6
-        with:
           node-version: 24
 
-      # Some other tests need a newer Node than version 18 of Debian 12.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
 
       - uses: actions/cache/restore@v5
         id: cache

@@ -43,14 +43,9 @@ jobs:
         if: github.event_name == 'push'
         run: grep -F "project(gossamer VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
 
-      # The suites of tests/node find this Node in PATH, behind the next one.
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
-
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 20
+          node-version: 26
 
       # The archive bundles libraries of the base image, so they must have their security updates.
       - name: Update the system
@@ -84,7 +79,7 @@ jobs:
       - name: Test Node applications and backend mode on the optimised program
         run: |
           tests/run.sh --list > /dev/null
-          TEST_NODE=24 tests/long/optimized.sh build/optimized/gateway/gossamer
+          tests/long/optimized.sh build/optimized/gateway/gossamer
 
       # Some bundled libraries are under the LGPL, which requires that their source is offered with them.
       - name: Collect the sources of the bundled libraries

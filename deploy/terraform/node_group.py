@@ -63,7 +63,7 @@ def release_of(group_or_instance: Json) -> tuple[str, int]:
 
 def launch_of(group: Json) -> Json:
     """Returns the fields that say what the group launches, as a request takes them."""
-    launch = copy.deepcopy({name: group[name] for name in ('LaunchTemplate', 'MixedInstancesPolicy') if name in group})
+    launch: Json = copy.deepcopy({name: group[name] for name in ('LaunchTemplate', 'MixedInstancesPolicy') if name in group})
     template_of(launch).pop('LaunchTemplateName', None)  # AWS takes either the id or the name.
     return launch
 

@@ -1,7 +1,7 @@
 # The chat on Alpine; see docs/node-deployment.md. Copy gossamer's two npm packages into the folder vendor, then:
 #
 #   docker build -t chat .
-ARG BASE=node:24-alpine
+ARG BASE=node:26-alpine
 FROM ${BASE}
 ENV NODE_ENV=production WORKERS=3
 # Both ports accept IPv4 and IPv6. With an empty host, Node also starts on a kernel without IPv6.

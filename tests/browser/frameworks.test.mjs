@@ -1,4 +1,4 @@
-// The package gossamer-client in a project of Vite 5, and the React hook and Vue composable of docs/reference/client.md,
+// The package gossamer-client in a project of Vite, and the React hook and Vue composable of docs/reference/client.md,
 // in Chromium.
 //
 // GOSSAMER_PROGRAM is the server program.
@@ -7,7 +7,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, resolveConfig, transformWithEsbuild } from 'vite';
+import { build, transformWithOxc } from 'vite';
 import { api, sharedScene } from '../backend/lib.mjs';
 import { becomes, publish, token } from '../backend/module_lib.mjs';
 import { launch } from './browser.mjs';
@@ -35,8 +35,8 @@ function makeProject(stage) {
 async function openPage(stage, root, framework) {
   const section = fs.readFileSync(file('docs/reference/client.md'), 'utf8').split(`\n### ${framework}\n`)[1];
   fs.writeFileSync(`${root}/guide.mjs`, /^```js\n(.*?)^```/ms.exec(section)[1]);
-  const rollupOptions = { input: `${root}/${framework.toLowerCase()}.mjs`, treeshake: false };
-  const { output } = await build({ root, logLevel: 'error', build: { write: false, minify: false, rollupOptions } });
+  const rolldownOptions = { input: `${root}/${framework.toLowerCase()}.mjs`, treeshake: false };
+  const { output } = await build({ root, logLevel: 'error', build: { write: false, minify: false, rolldownOptions } });
   const site = await stage.serve((request, response) => {
     if (request.url === '/page.js') response.setHeader('content-type', 'text/javascript').end(output[0].code);
     else response.setHeader('content-type', 'text/html').end('<main></main><script type="module" src="/page.js"></script>');
@@ -79,17 +79,15 @@ const usesRooms = (framework) => async (stage, root) => {
 };
 
 sharedScene('the package gossamer-client', makeProject, {
-  async 'its syntax needs no change for the default targets of Vite 5'(_, root) {
-    const { target } = (await resolveConfig({ root }, 'build')).build;
-    assert.deepEqual(target, ['es2020', 'edge88', 'firefox78', 'chrome87', 'safari14']);
+  async 'its syntax needs no change for ES2020'(_, root) {
     const source = fs.readFileSync(`${root}/${installedModule}`, 'utf8');
-    const codeFor = async (options) => (await transformWithEsbuild(source, 'gossamer.js', options)).code;
-    // All targets have `?.`. esbuild would rewrite it for a fault of old Chrome in calls with spread arguments.
-    assert.equal(await codeFor({ target, supported: { 'optional-chain': true } }), await codeFor({ target: 'esnext' }));
+    const codeFor = async (target) => (await transformWithOxc(source, 'gossamer.js', { target })).code;
+    assert.equal(await codeFor('es2020'), await codeFor('esnext'));
+    assert.notEqual(await codeFor('es2019'), await codeFor('esnext'));
   },
 
   // Vite adds no polyfills, so the module must compile without the types of anything newer.
-  async 'it calls only what those browsers have, and its types fit an application'(_, root) {
+  async 'it calls only what the oldest supported browsers have, and its types fit an application'(_, root) {
     fs.copyFileSync(`${root}/${installedModule}`, `${root}/module.mjs`);
     fs.copyFileSync(`${root}/node_modules/gossamer-client/gossamer.d.mts`, `${root}/gossamer.d.mts`);
     const { status, stdout } = spawnSync(file('tests/clients/node_modules/.bin/tsc'), [

@@ -1,7 +1,7 @@
 // The contract that a program writes for its clients: TypeScript accepts a client that keeps to it and refuses others, and the AsyncAPI
 // document is one. TRADING_CONTRACT_BIN is the program.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import asyncapi from '@asyncapi/specs';
 import Ajv from 'ajv';
 import addFormats from 'ajv-formats';
-import ts from 'typescript';
 
 const printed = (...flags) => execFileSync(process.env.TRADING_CONTRACT_BIN, flags, { encoding: 'utf8' });
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -25,9 +24,11 @@ import type { ClientToServerEvents, ServerToClientEvents } from './contract.js';
 const socket: Socket<ServerToClientEvents, ClientToServerEvents> = io();
 ${body}
 `);
-  const program = ts.createProgram([file], { strict: true, noEmit: true, skipLibCheck: true, types: [], module: ts.ModuleKind.NodeNext,
-    moduleResolution: ts.ModuleResolutionKind.NodeNext, target: ts.ScriptTarget.ES2022 });
-  return ts.getPreEmitDiagnostics(program).map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
+  const { status, stdout, stderr } = spawnSync(path.join(here, 'node_modules/.bin/tsc'),
+    ['--strict', '--noEmit', '--skipLibCheck', '--module', 'nodenext', '--target', 'es2022', '--pretty', 'false', file], { encoding: 'utf8' });
+  const found = stdout.split(/\n(?! )/).filter(Boolean);
+  assert.equal(status === 0, found.length === 0, stderr);
+  return found;
 }
 
 describe('the contract of a program', () => {

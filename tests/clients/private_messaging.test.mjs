@@ -10,7 +10,7 @@ import { releases } from './lib/deps.mjs';
 import { event, patience_ms, startProgram, within } from './lib/server.mjs';
 
 const example = fileURLToPath(new URL('../../examples/private_messaging/', import.meta.url));
-const hook = fileURLToPath(new URL('lib/node_sqlite.mjs', import.meta.url));
+const hook = fileURLToPath(new URL('lib/lend_socket_io.mjs', import.meta.url));
 const servers = {
   'the example': [process.env.PRIVATE_MESSAGING_BIN],
   'the server on Node': [process.execPath, '--import', hook, `${example}server.mjs`],

@@ -185,7 +185,7 @@ def setUpModule():
     texts = [render(REDIS_URL_PARAMETER='/chat/redis', PUBLISH_CONNECTIONS='true'), render(LATE_ARRIVALS_S='0'),
              render(command=['env', f'WORDS={ODD}', 'gossamer'], config='', SERVE_CHAT='false')]
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        for one, code in zip(cluster, pool.map(Machine.run_user_data, cluster, texts)):
+        for one, code in zip(cluster, pool.map(Machine.run_user_data, cluster, texts), strict=True):
             assert code == 0, f'{one.log()}\n{cloud.mistakes}'
     wait_for_cluster(cluster)
 

@@ -268,7 +268,7 @@ class Compose(Case):
             add_address(address)
         hosts = "".join(f"{address} {name}\n" for name, address in at.items())
         nodes = [self.container(services[name], hosts) for name in names]
-        for name, node in zip(names, nodes):
+        for name, node in zip(names, nodes, strict=True):
             self.assertEqual(services[name]["environment"]["GOSSAMER_TRUSTED_PROXIES"], at["nginx"])
             node.wait_for("it is ready", lambda name=name: get(at[name], 9464, "/readyz")[0] == 200)
             node.wait_for("it has links to all", lambda node=node: node.linked_members() == names)

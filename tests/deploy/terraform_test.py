@@ -255,7 +255,7 @@ class Module(unittest.TestCase):
         self.assertEqual(self.readme["diagnostics"], [])
 
     def test_a_bad_variable_is_named(self):
-        for bad, messages in zip(BAD, self.refusals):
+        for bad, messages in zip(BAD, self.refusals, strict=True):
             for name in bad:
                 with self.subTest(name, value=bad[name]):
                     self.assertRegex("\n".join(messages), rf"(?m)^{name}(\.\w+)? must ")

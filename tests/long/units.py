@@ -296,7 +296,7 @@ class Units(unittest.TestCase):
         """Returns the number of nodes on each."""
         settings, secret = documented('--cluster-join') + more_settings, os.urandom(32).hex() + '\n'
         swapped = re.sub(r'10\.0\.0\.([12])', lambda found: f'10.0.0.{3 - int(found[1])}', settings)
-        for host, text in zip(hosts, (settings, swapped)):
+        for host, text in zip(hosts, (settings, swapped), strict=True):
             host.write(SETTINGS, text)
             host.write('/etc/gossamer.secret', secret, 0o600)
             host.write(DROP_IN, documented('LoadCredential=secret'))

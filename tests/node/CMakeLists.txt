@@ -2,9 +2,6 @@
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(default_suites units loading options sockets socket_io_v5)
 
-# `tests/run.sh --full` runs the suites below on Node 24. If that is missing, this suite is the skip that says so.
-gossamer_suite(node_24 COMMAND ./find-node.sh 24 TIER extended)
-
 # Each Node runs once, each release of socket.io at least once, and the oldest and the newest of both run together.
 foreach(pair "18;4.6" "20;4.7" "22;latest" "24;4.6" "26;latest")
   list(JOIN pair _ name)

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { it } from 'node:test';
-import ts from 'typescript';
 import { event, until } from '../clients/lib/server.mjs';
 import { ask, assertHeldByChild, connected } from './harness.mjs';
 import { fromRoot, itOnGossamer, makeProject, preload, runNode, urlOf } from './project.mjs';
@@ -24,19 +23,25 @@ const typed = `
   // @ts-expect-error There is no such cause.
   handle.once('gap', (gap) => gap.cause === 'other');`;
 
+async function compile(t, folder, ...flags) {
+  const tsc = runNode(t, folder, [fromRoot('tests/node/node_modules/typescript/bin/tsc'), '--target', 'es2022', ...flags]);
+  assert.equal((await tsc.waitFor(() => tsc.exit, 'the exit')).code, 0, tsc.output);
+}
+
 for (const [module, names] of [['node16', ['app.cts', 'app.mts']], ['commonjs', ['app.ts']]]) {
   itOnGossamer(`the types accept right calls and refuse wrong ones, with the module setting ${module}`, async (t) => {
     const folder = makeProject(Object.fromEntries(names.map((name) => [name, typed])));
-    const tsc = runNode(t, folder, [fromRoot('tests/node/node_modules/typescript/bin/tsc'), '--strict', '--noEmit',
-      '--skipLibCheck', '--target', 'es2022', '--lib', 'es2022', '--types', 'node', '--module', module, ...names]);
-    assert.equal((await tsc.waitFor(() => tsc.exit, 'the exit')).code, 0, tsc.output);
+    await compile(t, folder, '--strict', '--noEmit', '--skipLibCheck', '--lib', 'es2022', '--types', 'node', '--module', module,
+      ...names);
   });
 }
 
-it('a NestJS gateway answers, broadcasts, reports exceptions and closes', async (t) => {
-  const source = ts.transpile(fs.readFileSync(fromRoot('tests/node/apps/nest.cts'), 'utf8'),
-    { target: 'es2021', module: 'commonjs', experimentalDecorators: true, emitDecoratorMetadata: true });
-  const app = runNode(t, makeProject({ 'app.cjs': source }), [...preload, 'app.cjs']);
+const skip = !process.features.require_module && 'NestJS 12 needs a Node that can require ES modules';
+
+it('a NestJS gateway answers, broadcasts, reports exceptions and closes', { skip }, async (t) => {
+  const folder = makeProject({ 'app.cts': fs.readFileSync(fromRoot('tests/node/apps/nest.cts'), 'utf8') });
+  await compile(t, folder, '--noCheck', '--module', 'nodenext', '--experimentalDecorators', '--emitDecoratorMetadata', 'app.cts');
+  const app = runNode(t, folder, [...preload, 'app.cjs']);
   const url = await urlOf(app);
   const [fan, other] = await Promise.all([connected(t, `${url}/news`), connected(t, `${url}/news`)]);
   await assertHeldByChild(app, fan);

@@ -16,7 +16,7 @@ case $status in
 esac
 
 rm -f "$report"
-ctest --test-dir "$1" -L '^(default|extended)$' -E '_control$|^node_24$' -j "$((2 * $(nproc)))" --output-on-failure --no-label-summary \
+ctest --test-dir "$1" -L '^(default|extended)$' -E '_control$' -j "$((2 * $(nproc)))" --output-on-failure --no-label-summary \
   --output-junit "$report" --test-output-size-passed 100000000 --test-output-size-failed 100000000 || true
 python3 -B ../runner/summary.py "$report"
 ((status == 0)) || echo "$message. The suites have passed on Node $(node --version) instead"

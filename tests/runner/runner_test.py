@@ -9,6 +9,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 HERE = Path(__file__).resolve().parent
 FILES = {
@@ -107,7 +108,7 @@ class Script(unittest.TestCase):
             **{name: (HERE.parents[1] / name).read_text() for name in copied},
             ".gitignore": "build\n",
             "deploy/install-deps.sh": "#!/bin/sh\n",
-            "tests/node/find-node.sh": "#!/bin/sh\n[ -e has-node-$1 ]\n",
+            "tests/node/find-node.sh": "#!/bin/sh\nrealpath -e node$1/node\n",
             # The first run of `once NAME COMMAND...` runs the command and fails.
             "once": '#!/bin/sh\necho >> build/$1\n[ $(wc -l < build/$1) -gt 1 ] && exit\nshift\neval "$@"\nexit 1\n',
             "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(sample NONE)\nenable_testing()\n"
@@ -119,7 +120,7 @@ class Script(unittest.TestCase):
             (self.root / name).chmod(0o755)
 
     def run_script(self, *arguments, status):
-        env = os.environ | {"TEST_NODE": "", "GOSSAMER_TIDY_BASE": "", "XDG_CACHE_HOME": str(self.root / "build/cache")}
+        env = os.environ | {"GOSSAMER_TIDY_BASE": "", "XDG_CACHE_HOME": str(self.root / "build/cache")}
         done = subprocess.run([self.root / "tests/run.sh", *arguments], env=env, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
@@ -199,13 +200,21 @@ class Script(unittest.TestCase):
         self.assertRegex(self.run_script("--full", status=0), r"flaky: a: .*\n  \| by chance\n2 passed, 0 failed")
         self.assertEqual((self.root / "build/asan/flaky/a.txt").read_text(), "by chance\n")
 
-    def test_only_full_selects_node_24_and_only_if_it_is_there(self):
-        self.project("gossamer_suite(a COMMAND sh -c [[echo $TEST_NODE >> build/nodes]])")
-        self.run_script("--full", status=0)
-        (self.root / "has-node-24").touch()
-        self.run_script("--full", status=0)
+    def test_the_suites_get_node_26_in_the_place_of_an_older_one(self):
+        self.project("gossamer_suite(a COMMAND sh -c [[node > build/version]])")
+
+        def add_node(major):
+            program = self.root / f"node{major}/node"
+            program.parent.mkdir()
+            program.write_text(f"#!/bin/sh\necho v{major}.0.0\n")
+            program.chmod(0o755)
+
+        add_node(18)
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.root}/node18:{os.environ['PATH']}"))
+        self.assertIn("the tests need Node 26", self.run_script(status=1))
+        add_node(26)
         self.run_script(status=0)
-        self.assertEqual((self.root / "build/nodes").read_text().splitlines(), ["", "24", ""])
+        self.assertEqual((self.root / "build/version").read_text(), "v26.0.0\n")
 
     def test_a_failure_counts_if_its_repeat_is_skipped(self):
         self.project('gossamer_suite(a COMMAND sh -c "./once a true && exit 77")')

@@ -14,10 +14,11 @@ export default [
     },
   },
   {
-    ignores: ['tests/bench/**'],
+    // The npm packages run on Node 18, and so do their tests and the helpers of those.
+    ignores: ['tests/{bench,browser,tidy}/**'],
     rules: {
       'no-restricted-properties': ['error', ...['toReversed', 'toSorted', 'toSpliced', 'groupBy', 'withResolvers', 'fromAsync']
-        .map((property) => ({ property, message: 'Debian 12 has Node 18, which lacks it.' }))],
+        .map((property) => ({ property, message: 'Node 18 lacks it.' }))],
     },
   },
   { ignores: ['**/web/**', 'gateway/client_module/**'], languageOptions: { globals: globals.nodeBuiltin } },

@@ -85,7 +85,7 @@ def edited_since(tree, start):
         diff = ("diff-tree", "-r", "--no-commit-id", commit)
         if MECHANICAL.intersection(kinds):
             found = fields(tree, *diff, "--name-status", "--diff-filter=R", f"-M{RENAME_SIMILARITY}", "-l0")
-            renames.update(zip(found[1::3], found[2::3]))
+            renames.update(zip(found[1::3], found[2::3], strict=True))
         else:
             # With -c, a merge counts only for the files that differ from all of its parents.
             edited.update(fields(tree, *diff, "--name-only", "-c"))

@@ -1,8 +1,10 @@
 """ESLint, Ruff, tsc and mypy on the JavaScript and Python files that exempt.txt does not list."""
 
+import json
 import os
 import re
 import sys
+import tempfile
 from pathlib import Path
 
 from .tools import find, problems_of
@@ -53,18 +55,24 @@ def ruff(tree):
     return problems_of([*command, *names], tree.root) if names else []
 
 
-def tsc(tree, names, library_check="--skipLibCheck"):
+def tsc(tree, names, library_check="skipLibCheck"):
     def is_exempt(problem):
         """tsc also checks imported files. Syntax errors (TS1xxx) always count, because they stop the type check."""
         match = DIAGNOSTIC.match(problem)
         return match and match[1] in tree.exempt and int(match[2]) >= 2000
 
     print(f"tsc: {len(names)} files")
-    command = [find("node"), installed(NODE_TOOLS / "typescript/bin/tsc"), "--allowJs", "--checkJs", "--strict", "--noEmit",
-               library_check, "--pretty", "false", "--target", "es2022", "--module", "preserve",
-               "--moduleDetection", "force", "--typeRoots", NODE_TOOLS / "@types", "--types", "node",
-               "--baseUrl", NODE_TOOLS]  # where the examples find the types of their packages
-    problems = problems_of([*command, HERE / "own_packages.d.ts", *names], tree.root, findings=(1, 2)) if names else []
+    if not names:
+        return []
+    options = {"allowJs": True, "checkJs": True, "strict": True, "noEmit": True, library_check: True, "target": "es2022",
+               "module": "preserve", "moduleDetection": "force", "typeRoots": [str(NODE_TOOLS / "@types")], "types": ["node"],
+               "paths": {"*": [f"{NODE_TOOLS}/@types/*", f"{NODE_TOOLS}/*"]}}  # where the examples find their packages
+    files = [str(HERE / "own_packages.d.ts"), *(str(tree.root / name) for name in names)]
+    with tempfile.NamedTemporaryFile("w", suffix=".json") as project:
+        json.dump({"compilerOptions": options, "files": files}, project)
+        project.flush()
+        command = [find("node"), installed(NODE_TOOLS / "typescript/bin/tsc"), "--project", project.name, "--pretty", "false"]
+        problems = problems_of(command, tree.root, findings=(1, 2))
     return [problem for problem in problems if not is_exempt(problem)]
 
 
@@ -84,7 +92,7 @@ def mypy(tree, names):
 def client(tree):
     """Checks the client module alone, which is quick enough for every run. Unlike `types`, this also checks its declarations."""
     names = ["gateway/client_module/gossamer.mjs"]
-    return eslint(tree, names) + tsc(tree, names, "--skipDefaultLibCheck")
+    return eslint(tree, names) + tsc(tree, names, "skipDefaultLibCheck")
 
 
 def package(tree):
