@@ -21,7 +21,8 @@ GTEST_SKIPS = re.compile(r"^\[  SKIPPED \] (\S+) \(\d+ ms\)", re.MULTILINE)
 TAP_SKIPS = re.compile(r"^ *(?:not )?ok +(?:\d+ - )?(.* # (?:SKIP|TODO)(?! test name does not match).*)", re.MULTILINE)
 UNITTEST_SKIPS = re.compile(r"^(.*) \.\.\. skipped ['\"](.*)['\"]$", re.MULTILINE)  # only with verbosity=2
 COUNTED_SKIPS = re.compile(r"^(?:(?:OK|FAILED) \(.*skipped=|  YOU HAVE (?=\d+ DISABLED))(\d+)", re.MULTILINE)
-NO_CASE = re.compile(r"^(\[  PASSED  \] 0 tests|# pass 0$|Ran 0 tests)", re.MULTILINE)
+NO_CASE = re.compile(r"^(\[  PASSED  \] 0 tests|Ran 0 tests)", re.MULTILINE)
+EMPTY_PLAN = re.compile(r"^1\.\.0$", re.MULTILINE)
 
 # Each pattern matches a line that names a cause. The number says how many of the following lines explain that cause.
 CAUSES = [(re.compile(pattern), following) for pattern, following in (
@@ -75,6 +76,12 @@ def skips_in(output):
     return GTEST_SKIPS.findall(output) + TAP_SKIPS.findall(output) + named + ["a case"] * unnamed
 
 
+def ran_no_case(output):
+    """Node 26 prints an empty plan for a file whose cases the filter leaves out, and counts that file as passed."""
+    empty_files = len(EMPTY_PLAN.findall(output))
+    return bool(NO_CASE.search(output)) or f"\n# pass {empty_files}\n" in output
+
+
 def outcomes_of(suite):
     """Yields (outcome, detail)."""
     output = suite.findtext("system-out") or ""
@@ -86,7 +93,7 @@ def outcomes_of(suite):
     yield from (("skipped", case) for case in skips)
     if suite.get("status") != "run" or FAULT_LINE.search(output):
         yield "failed", "\n  | ".join(["see its output above", *excerpt_of(output)])
-    elif not NO_CASE.search(output):
+    elif not ran_no_case(output):
         yield "passed", ""
     elif not skips:
         yield "failed", "it ran no case"
