@@ -171,3 +171,7 @@ gossamer_release(355c749 quiz)
 gossamer_release(2d59a98 quiz)
 gossamer_release(527b02d http_app quiz)
 gossamer_release(9f0c881 matchmaker)
+if(TARGET compat_527b02d)
+  # Its example of Redis took this header from the precompiled header of that release's tests.
+  target_compile_options(compat_527b02d PRIVATE "SHELL:-include boost/describe/class.hpp")
+endif()

@@ -40,8 +40,12 @@ export class Project {
 
   constructor() {
     fs.symlinkSync(fromRoot('tests/node/node_modules'), `${this.#outer}/node_modules`);
+    const filter = (_, target) => {
+      assert.ok(!fs.statSync(target, { throwIfNoEntry: false })?.isFile(), `two releases have the file ${target}`);
+      return true;
+    };
     for (const commit of ['2d59a98', '527b02d', '9f0c881']) {
-      fs.cpSync(fromRoot(`tests/compat/${commit}/node`), this.folder, { recursive: true, force: false, errorOnExist: true });
+      fs.cpSync(fromRoot(`tests/compat/${commit}/node`), this.folder, { recursive: true, filter });
     }
     fs.writeFileSync(`${this.folder}/package.json`, '{}');
   }
