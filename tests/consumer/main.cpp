@@ -1,5 +1,8 @@
 // A program outside this tree. It gets everything that it needs from gossamer::gossamer.
+#include <caf/all.hpp>
+
 #include <cstdio>
+#include <gossamer/actors.hpp>
 #include <gossamer/server.hpp>
 
 int main() {
@@ -11,6 +14,8 @@ int main() {
     std::fprintf(stderr, "%s\n", bound.error().message().c_str());
     return 1;
   }
+  // Without the flags that gossamer passes on, libstdc++ ends an unoptimised program here.
+  caf::scoped_actor(io.system())->wait_for(io.system().spawn([] {}));
   std::printf("listening on %u\n", bound->port);
   return io.stop().clean ? 0 : 1;
 }
