@@ -33,6 +33,11 @@ if(GOSSAMER_CCACHE AND PROJECT_IS_TOP_LEVEL)
 endif()
 # Position-independent code would otherwise keep g++ from inlining any function with external linkage.
 add_compile_options($<$<NOT:$<CONFIG:Debug>>:-fno-semantic-interposition>)
+# In C++23, the temporaries in the range of a for loop live as long as the loop. g++ 16.2 then never destroys them if that
+# expression throws. No source relies on the longer life, because g++ 12 lacks it.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 15)
+  add_compile_options(-fno-range-for-ext-temps)
+endif()
 find_program(GOSSAMER_MOLD mold)
 if(GOSSAMER_MOLD AND PROJECT_IS_TOP_LEVEL AND NOT GOSSAMER_FUZZ)
   add_link_options(-fuse-ld=mold)
