@@ -24,7 +24,9 @@ const withDefaults = ({ claims, key = secret, header = { alg: 'HS256' } }) =>
 
 /** Each signer turns a list of `{ claims, key, header }` into a list of tokens. */
 export const signers = {
-  jose: (orders) => Promise.all(orders.map(withDefaults).map(({ claims, key, header }) => sign(claims, key.signing, header))),
+  // jose lacks the curve Ed448.
+  jose: (orders) => Promise.all(orders.map(withDefaults).map((order) =>
+    (order.key.jwk?.crv === 'Ed448' ? signWithEdwardsKey(order) : sign(order.claims, order.key.signing, order.header)))),
   async PyJWT(orders) {
     const input = JSON.stringify(orders.map(withDefaults).map((one) => ({ ...one, key: one.key.text })));
     const script = fileURLToPath(new URL('pyjwt_sign.py', import.meta.url));

@@ -48,7 +48,9 @@ scene('the socket id of a 2.x client is its session id, and is not logged', asyn
   const backend = await stage.backend('connect', () => ({ error: { code: 'banned', message: 'no' } }));
   const node = await stage.start({ ...backend.options, hook_headers: 'cookie', log_level: 'debug', allow_eio3: true });
   const extraHeaders = { origin: 'https://other.example', cookie: 'a=1' };
-  const old = oldReleases[0].io(node.url, { forceNew: true, reconnection: false, transports: ['websocket'], extraHeaders });
+  // Without forceNode, this client takes Node's own WebSocket, and sends no extra headers.
+  const options = { forceNew: true, forceNode: true, reconnection: false, transports: ['websocket'], extraHeaders };
+  const old = oldReleases[0].io(node.url, options);
   stage.after(() => old.close());
   const [[{ sid }]] = await Promise.all([event(old.io.engine, 'handshake'), event(old, 'error')]);
   await until(() => /cookies withheld.*access connect_refused/s.test(node.log), 'the lines about the client');

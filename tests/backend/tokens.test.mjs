@@ -349,8 +349,8 @@ scene('a key with key_ops verifies only if they have verify', async (stage) => {
 
 describe('cases that wait for timers of the node', { concurrency: true }, () => {
   scene('a client with a new kid tries again through an outage of the key server and the cooldown', async (stage) => {
-    const authOf = async (kid) => ({ token: await sign(ada, keys[kid].signing, { alg: 'EdDSA', kid }) });
-    const [older, newer] = [await authOf('ed25519'), await authOf('ed448')];
+    const authOf = (kid) => ({ token: signWithEdwardsKey(order(keys[kid], 'EdDSA', kid)) });
+    const [older, newer] = [authOf('ed25519'), authOf('ed448')];
     let served = 'ed25519';
     const auth_jwks = await stage.serve((request, response) =>
       served ? response.end(JSON.stringify({ keys: [{ ...keys[served].jwk, kid: served }] })) : response.writeHead(503).end());
@@ -360,7 +360,7 @@ describe('cases that wait for timers of the node', { concurrency: true }, () => 
     const client = stage.open(node, newer, { reconnection: true, reconnectionDelay: 10 });
     await until(() => client.ends.length > 0 && /auth_jwks not loaded .*503/.test(node.log), 'a failed load');
     assert.equal(await stage.attempt(node, older), true, 'the last good set stays');
-    const retired = { token: await sign(ada, keys.ed448.signing, { alg: 'EdDSA', kid: 'retired' }) };
+    const retired = { token: signWithEdwardsKey(order(keys.ed448, 'EdDSA', 'retired')) };
     const latecomers = [0, 1, 2].map(() => stage.open(node, retired, { reconnection: true }));
     served = 'ed448';
     await until(() => client.connected || client.refusal, 'the end of the cooldown');
