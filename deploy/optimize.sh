@@ -29,6 +29,7 @@ build_for() {
 for tool in node npm openssl; do
   command -v "$tool" > /dev/null || { say "needs $tool"; exit 1; }
 done
+[[ $(node -p 'parseInt(process.versions.node) >= 26') == true ]] || { say "needs Node 26, not $(node --version)"; exit 1; }
 mkdir -p "$build"
 : > "$log"
 if [[ ! tests/clients/node_modules/.package-lock.json -nt tests/clients/package-lock.json ]]; then
