@@ -57,6 +57,18 @@ package_of() {
   { dpkg-query -S "$file" || dpkg-query -S "${file#/usr}"; } 2> /dev/null | sed -n '/^diversion /!s/: .*//p'
 }
 
+# packaged_file LIBRARY: prints the file that a package has installed. A newer compiler may have redirected the link to it.
+packaged_file() {
+  local file
+  for file in "$1" "$1".*; do
+    if package_of "$file" > /dev/null; then
+      echo "$file"
+      return
+    fi
+  done
+  return 1
+}
+
 # add_license WHAT PACKAGE: a package is downloaded if it is not installed, or if the system leaves out documentation.
 add_license() {
   local package=${2%:*} format="\${source:Package}=\${source:Version}" source
@@ -75,10 +87,11 @@ add_license() {
 
 # bundle FILE PLACE: copies a file of this machine into the archive, with its licence.
 bundle() {
-  local package
+  local file package
   [[ -f $1 ]] || die "the program needs ${2#*/}, which is not installed"
-  package=$(package_of "$1") || die "$1 belongs to no package, so its licence is unknown"
-  cp -L "$1" "$top/$2"
+  file=$(packaged_file "$1") || die "$1 belongs to no package, so its licence is unknown"
+  package=$(package_of "$file")
+  cp -L "$file" "$top/$2"
   add_license "$2" "$package"
   bundled_packages+=("$package")
 }
