@@ -68,7 +68,9 @@ async function playInNode({ call, broadcast }, url, clientReleases, clientKinds)
   const sockets = [];
   try {
     await Promise.all(clientReleases.flatMap(({ io }) => clientKinds.map(async ({ options, transport }) => {
-      const socket = io(url, { ...options, ca, auth: { token }, query: { token }, forceNew: true, reconnection: false });
+      // Without forceNode, an old client takes Node's own WebSocket, which ignores `ca`.
+      const tls = { ca, forceNode: true };
+      const socket = io(url, { ...options, ...tls, auth: { token }, query: { token }, forceNew: true, reconnection: false });
       sockets.push(socket);
       await event(socket, 'connect');
       await until(() => socket.io.engine.transport.name === transport, `the transport ${transport}`);
