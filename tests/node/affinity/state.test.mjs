@@ -10,6 +10,19 @@ import {
 
 const warningOf = async (worker, code) => (await recorded(worker, code, 'warning')).join('\n');
 
+/** Runs in a worker. Its next child stands still for longer than the worker waits for the return of its peers. */
+const stallNextChild = () => {
+  const { ChildProcess: { prototype }, exec } = process.mainModule.require('node:child_process');
+  const { spawn } = prototype;
+  prototype.spawn = function stall(options) {
+    prototype.spawn = spawn;
+    const result = spawn.call(this, options);
+    this.kill('SIGSTOP');
+    exec(`sleep 3 && kill -CONT ${this.pid}`); // The worker's own timers do not run while it waits for the child.
+    return result;
+  };
+};
+
 for (const [place, layout] of costlyLayouts) {
   const pair = { ...layout, count: 2 };
   const saving = { ...pair, saves: true };
@@ -107,15 +120,20 @@ for (const [place, layout] of costlyLayouts) {
       }
     }));
 
-    it('a key is not confirmed because its child ends during the vote', alone(pair, async (arena, front, holder) => {
-      const [code, child] = [await keyAt(holder, ['live']), front.child()];
-      process.kill(child, 'SIGSTOP');
-      const refusal = assert.rejects(arena.request(front, `/new?code=${code}`), /aborted/);
-      await waitFor(async () => (await keysOf(front)).includes(code), 'the vote');
-      process.kill(child, 'SIGKILL');
-      await refusal;
-      assert.equal(await holds(holder, code), true);
-    }));
+    for (const isSlow of [false, true]) {
+      const title = `a key is not confirmed because its child ends during the vote${isSlow ? ', and the next starts slowly' : ''}`;
+      it(title, alone(pair, async (arena, front, holder) => {
+        const [code, child] = [await keyAt(holder, ['live']), front.child()];
+        if (isSlow) await front.run(stallNextChild);
+        process.kill(child, 'SIGSTOP');
+        const outcome = arena.request(front, `/new?code=${code}`).then(({ status }) => status, ({ message }) => message);
+        await waitFor(async () => (await keysOf(front)).includes(code), 'the vote');
+        process.kill(child, 'SIGKILL');
+        // A response whose head has left can only be aborted. Node 26 still has the head.
+        assert.match(String(await outcome), /^(503|aborted)$/);
+        assert.equal(await holds(holder, code), true);
+      }));
+    }
 
     for (const [firstIndex, secondIndex] of [[0, 1], [1, 0], [1, 1]]) {
       it(`a second CONNECT before the admission reaches its holder: workers ${firstIndex}, ${secondIndex}`,
