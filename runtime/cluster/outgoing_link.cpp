@@ -54,7 +54,7 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgenc
 void outgoing_link::insert_first(std::vector<bytes> records, time_point now) {
   GOSSAMER_CHECK(sent_ == confirmed_);
   for (bytes& record : records) (void)push(std::move(record), /*head=*/0, priority::control, now);
-  std::ranges::rotate(queue_, queue_.end() - std::ssize(records));
+  std::rotate(queue_.begin(), queue_.end() - std::ssize(records), queue_.end());
   for (std::uint64_t* const mark : {&actor_end_, &losses_.stale_before}) {
     if (*mark > confirmed_) *mark += records.size();
   }
