@@ -121,7 +121,7 @@ for (const [place, layout] of costlyLayouts) {
     }));
 
     for (const isSlow of [false, true]) {
-      const title = `a key is not confirmed because its child ends during the vote${isSlow ? ', and the next starts slowly' : ''}`;
+      const title = `a key is not confirmed because its child ends during the vote${isSlow ? ', and the next is slow' : ''}`;
       it(title, alone(pair, async (arena, front, holder) => {
         const [code, child] = [await keyAt(holder, ['live']), front.child()];
         if (isSlow) await front.run(stallNextChild);

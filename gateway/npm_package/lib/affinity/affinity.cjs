@@ -272,8 +272,9 @@ class Affinity {
   /** @param {import('../server/child.cjs').Child} [child] is missing if the server's child has ended, or serves no more */
   setChild(child) {
     this.workers.child = child;
-    if (child) this.keys.onNewChild();
-    else this.workers.onLost();
+    if (!child) return this.workers.onLost();
+    this.workers.onNewChild();
+    this.keys.onNewChild();
   }
 
   onSecond() {

@@ -6,7 +6,7 @@ const { performance } = require('node:perf_hooks');
 const v8 = require('node:v8');
 const { Condition, within } = require('./waits.cjs');
 const { warn, warnOnce } = require('../../base/warnings.cjs');
-const { workerAnswerMs } = require('../../base/timeouts.cjs');
+const { keySearchMs, workerAnswerMs } = require('../../base/timeouts.cjs');
 
 /** @typedef {{ id: string, socketName: string, isStarting: boolean, isStopping: boolean }} Peer */
 
@@ -38,6 +38,8 @@ class Workers extends EventEmitter {
   #formerPeers = [];
   /** The number of peers at the end of the last child, and the time until which they are awaited. */
   #awaited = { count: 0, until: 0 };
+  /** True from the start of a child that has to find those peers until its first list. Its start may take any time. */
+  #awaitsFirstList = false;
 
   /** The workers that take new keys. */
   get stayingIds() {
@@ -61,8 +63,16 @@ class Workers extends EventEmitter {
   }
 
   /** Resolves when `missesPeers` is false. */
-  awaitPeers() {
-    return this.changes.until(() => !this.missesPeers, this.#awaited.until - performance.now());
+  async awaitPeers() {
+    while (this.missesPeers) {
+      const { until } = this.#awaited;
+      await this.changes.until(() => !this.missesPeers || this.#awaited.until !== until, until - performance.now());
+    }
+  }
+
+  onNewChild() {
+    this.#awaitsFirstList = this.missesPeers;
+    if (this.#awaitsFirstList) this.#awaited.until = performance.now() + keySearchMs;
   }
 
   /** @type {(worker: string) => boolean} true if the worker stops, or has just ended after a stop */
@@ -100,13 +110,20 @@ class Workers extends EventEmitter {
 
   /** @param {string} [lostWorker] is missing if this worker's child has ended */
   onLost(lostWorker) {
-    if (!lostWorker) this.#awaited = { count: this.peers.splice(0).length, until: performance.now() + returnWaitMs };
+    if (!lostWorker) {
+      // A child may end before it has found the peers of the one before it.
+      const count = Math.max(this.missesPeers ? this.#awaited.count : 0, this.peers.splice(0).length);
+      this.#awaited = { count, until: performance.now() + returnWaitMs };
+      this.changes.notify();
+    }
     for (const { worker, resolve } of this.#questions.values()) if (!lostWorker || worker === lostWorker) resolve();
     this.emit('lost', lostWorker);
   }
 
   /** @type {(ownId: string, peers: Peer[], otherCount: number) => void} */
   onList(ownId, peers, otherCount) {
+    if (this.#awaitsFirstList) this.#awaited.until = performance.now() + returnWaitMs;
+    this.#awaitsFirstList = false;
     this.ownId = ownId;
     this.#formerPeers = this.peers;
     this.peers = peers;
