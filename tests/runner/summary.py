@@ -21,7 +21,7 @@ GTEST_SKIPS = re.compile(r"^\[  SKIPPED \] (\S+) \(\d+ ms\)", re.MULTILINE)
 TAP_SKIPS = re.compile(r"^ *(?:not )?ok +(?:\d+ - )?(.* # (?:SKIP|TODO)(?! test name does not match).*)", re.MULTILINE)
 UNITTEST_SKIPS = re.compile(r"^(.*) \.\.\. skipped ['\"](.*)['\"]$", re.MULTILINE)  # only with verbosity=2
 COUNTED_SKIPS = re.compile(r"^(?:(?:OK|FAILED) \(.*skipped=|  YOU HAVE (?=\d+ DISABLED))(\d+)", re.MULTILINE)
-NO_CASE = re.compile(r"^(\[  PASSED  \] 0 tests|Ran 0 tests)", re.MULTILINE)
+NO_CASE = re.compile(r"^(\[  PASSED  \] 0 tests|# pass 0$|Ran 0 tests)", re.MULTILINE)
 EMPTY_PLAN = re.compile(r"^1\.\.0$", re.MULTILINE)
 
 # Each pattern matches a line that names a cause. The number says how many of the following lines explain that cause.
