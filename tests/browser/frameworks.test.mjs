@@ -7,7 +7,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, transformWithOxc } from 'vite';
+import { transform } from 'esbuild';
+import { build } from 'vite';
 import { api, sharedScene } from '../backend/lib.mjs';
 import { becomes, publish, token } from '../backend/module_lib.mjs';
 import { launch } from './browser.mjs';
@@ -79,11 +80,15 @@ const usesRooms = (framework) => async (stage, root) => {
 };
 
 sharedScene('the package gossamer-client', makeProject, {
-  async 'its syntax needs no change for ES2020'(_, root) {
+  async 'its syntax needs no change for the oldest supported browsers'(_, root) {
     const source = fs.readFileSync(`${root}/${installedModule}`, 'utf8');
-    const codeFor = async (target) => (await transformWithOxc(source, 'gossamer.js', { target })).code;
-    assert.equal(await codeFor('es2020'), await codeFor('esnext'));
-    assert.notEqual(await codeFor('es2019'), await codeFor('esnext'));
+    const target = ['es2020', 'edge88', 'firefox78', 'chrome87', 'safari14'];
+    const codeFor = async (options) => (await transform(source, options)).code;
+    // All targets have `?.`. esbuild would rewrite it for a fault of old Chrome in calls with spread arguments.
+    // They have destructuring too, which esbuild refuses as a whole for these targets.
+    const supported = { 'optional-chain': true, destructuring: true };
+    assert.equal(await codeFor({ target, supported }), await codeFor({ target: 'esnext' }));
+    assert.notEqual(await codeFor({ target: 'es2019' }), await codeFor({ target: 'esnext' }));
   },
 
   // Vite adds no polyfills, so the module must compile without the types of anything newer.
