@@ -83,7 +83,7 @@ tenure key_table::new_tenure(std::uint64_t account) {
 // -- peers ----------------------------------------------------------------------------------------
 
 void key_table::set_roster(const cluster::roster& members, time_point now) {
-  has_joined_ = members.has_joined;
+  const bool had_joined = std::exchange(has_joined_, members.has_joined);
   has_quorum_ = members.has_quorum;
   member_count_ = members.peers.size() + 1;
   if (members.self != self_) rename_self(members.self);
@@ -91,7 +91,8 @@ void key_table::set_roster(const cluster::roster& members, time_point now) {
   for (const auto& member : members.peers) {
     if (!member.serves() && member.state != cluster::service_state::unknown) continue;
     peers_.insert(former_peers.extract(member.id));
-    peer& peer_state = peers_.try_emplace(member.id, peer{.asked_at = now}).first->second;
+    const peer newcomer{.is_senior = !had_joined, .asked_at = now};
+    peer& peer_state = peers_.try_emplace(member.id, newcomer).first->second;
     if (!std::exchange(peer_state.has_service, member.serves()) && member.serves())
       queue_snapshot(peer_state, /*wants_snapshot=*/true);
   }
@@ -258,27 +259,42 @@ void key_table::make(const std::string& key, const key_lookup& lookup, time_poin
 void key_table::confirm(const std::string& key, const key_lookup& lookup, time_point now) {
   if (lookup_count_ == lookups_max)
     return listener_.on_located(lookup.number, lookup_result::unavailable, {});
-  const auto [entry, is_new] = confirmations_.try_emplace(key);
   ++lookup_count_;
-  entry->second.lookups.emplace_back(lookup, now + lookup_timeout);
-  if (record* const own = find(key, self_); is_new && own != nullptr && own->is_held) {
-    entry->second.claimed_at = now;
-    entry->second.needs_majority = std::exchange(own->needs_majority, false);
-    announce({change_kind::claim, key, own->terms});
-    announce({change_kind::hold, key, own->terms});
-  }
-  finish_confirmation(key);
+  confirmations_[key].lookups.emplace_back(lookup, now + lookup_timeout);
+  advance_confirmation(key, now);
 }
 
-void key_table::finish_confirmation(const std::string& key) {
+bool key_table::knows_earlier_keys() {
+  return has_joined_ && std::ranges::all_of(peers_, [this](auto& entry) {
+           auto& [id, peer_state] = entry;
+           return !peer_state.is_senior || peer_state.is_synced ||
+                  is_silent(id, peer_state, peer_state.asked_at);
+         });
+}
+
+void key_table::advance_confirmation(const std::string& key, time_point now) {
   const auto entry = confirmations_.find(key);
   if (entry == confirmations_.end()) return;
   pending_key& confirmation = entry->second;
+  if (record* const own = find(key, self_);
+      !confirmation.has_asked && own != nullptr && own->is_held) {
+    if (!knows_earlier_keys()) {
+      while (!confirmation.lookups.empty() && now >= confirmation.lookups.front().second)
+        answer_first(confirmation, lookup_result::unavailable);
+      if (confirmation.lookups.empty()) confirmations_.erase(entry);
+      return;
+    }
+    confirmation.has_asked = true;
+    confirmation.claimed_at = now;
+    confirmation.needs_majority = std::exchange(own->needs_majority, false);
+    announce({change_kind::claim, key, own->terms});
+    announce({change_kind::hold, key, own->terms});
+  }
   const auto holder = holder_of(key);
   std::size_t silent_count = 0;
   std::size_t deferred_count = 0;
   for (auto& [id, peer_state] : peers_) {
-    if (holder != self_ || !peer_state.is_synced) continue;
+    if (holder != self_ || !(peer_state.is_synced || peer_state.is_senior)) continue;
     if (const auto vote = confirmation.votes.find(id); vote != confirmation.votes.end()) {
       deferred_count += vote->second ? 0 : 1;
     } else if (is_silent(id, peer_state, confirmation.claimed_at)) {
@@ -342,7 +358,7 @@ void key_table::settle(const std::string& key, time_point now) {
     while (holder && !pending.lookups.empty()) answer_first(pending, lookup_result::held, *holder);
     if (pending.lookups.empty()) pending_.erase(entry);
   }
-  finish_confirmation(key);
+  advance_confirmation(key, now);
   grant_next(key);
 }
 
@@ -485,7 +501,7 @@ void key_table::expire_lookups(time_point now) {
     settle(key, now);
   }
   for (auto entry = confirmations_.begin(); entry != confirmations_.end();)
-    finish_confirmation(std::string(entry++->first));
+    advance_confirmation(std::string(entry++->first), now);
 }
 
 time_point key_table::flush(time_point now) {

@@ -10,7 +10,8 @@
 // A key that is made or marked as used has had no vote. Its `confirm` sends a claim and the hold
 // together. Each peer's answer follows its own holds, so of two makers at most one is confirmed.
 // If peers are silent, a made key needs the grants of a majority instead of their answers. A
-// maker that has had to wait for them gives way to any other maker.
+// maker that has had to wait for them gives way to any other maker. A new node asks only when it
+// has joined, and has the keys of the peers that were there before it.
 //
 // The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
 // bring them back under a new node. Afterwards they are free, so a partition can give a key two
@@ -124,6 +125,7 @@ class key_table {
     bool has_service = false;  // False until the peer has listed its services.
     bool is_synced = false;    // True once the peer's snapshot has arrived.
     bool is_silent = false;
+    bool is_senior = false;  // True if the peer was there before this node had joined.
     node_phase phase = node_phase::starting;
     time_point asked_at{};  // The time for a vote begins no earlier than this.
     key_update unsent{};
@@ -137,6 +139,7 @@ class key_table {
     /// still on their way would otherwise make the rivals withdraw and claim without end.
     milliseconds retry_time{};
     std::map<node_id, bool> votes;  // True for a grant, and false for a deferred vote.
+    bool has_asked = false;         // True once a confirmation has sent its claim.
     bool needs_majority = false;    // True for the confirmation of a made key.
     bool lacks_majority = false;    // True once that confirmation has had to wait for a majority.
   };
@@ -167,7 +170,8 @@ class key_table {
   [[nodiscard]] bool lacks_majority(const std::string& key) const;
   [[nodiscard]] bool is_majority_without(std::size_t peer_count) const;
   /// Answers the lookups of `confirm` once each peer has answered, or may be left out as silent.
-  void finish_confirmation(const std::string& key);
+  [[nodiscard]] bool knows_earlier_keys();
+  void advance_confirmation(const std::string& key, time_point now);
   /// Marks a peer as silent if its answer to this claim is overdue, and says whether it is silent.
   [[nodiscard]] bool is_silent(const node_id& peer_id, peer& peer_state, time_point claimed_at);
   /// Claims a free key for the first waiting lookup that may have it, and answers those before it.

@@ -72,6 +72,49 @@ TEST(KeyTable, AConfirmedKeyCannotBeMadeElsewhere) {
   EXPECT_EQ(nodes.answer(nodes.locate(1, "game", lookup_mode::make)), nodes.held_by(0));
 }
 
+TEST(KeyTable, ANewNodeConfirmsOnlyKeysThatNoEarlierNodeHas) {
+  for (const bool has_roster : {false, true}) {
+    table_network nodes(1);
+    nodes.ask(0, "game");
+    nodes.use(0, "game", nodes[0].keys.at("game"));
+    nodes.add().clock_us += 1'000'000;
+    nodes[1].roster.has_joined = has_roster;
+    nodes.set_view(1, has_roster ? node_numbers{0} : node_numbers{});
+    const auto make = [&](const std::string& key) {
+      nodes.locate(1, key, lookup_mode::make);
+      return nodes.locate(1, key, lookup_mode::confirm);
+    };
+    const auto taken = make("game");
+    const auto free = make("free");
+    nodes.run(1s);
+    EXPECT_EQ(nodes.answer(taken), std::nullopt);
+    nodes[1].roster.has_joined = true;
+    nodes.join_all();
+    nodes.run();
+    EXPECT_EQ(nodes.answer(taken), nodes.held_by(0));
+    EXPECT_EQ(nodes.answer(free), nodes.held_by(1));
+    EXPECT_EQ(nodes.holders("game"), node_numbers{0});
+  }
+}
+
+TEST(KeyTable, ANodeThatCannotJoinConfirmsNoKey) {
+  table_network nodes(0);
+  nodes.add().roster.has_joined = false;
+  nodes.push_roster(0);
+  nodes.locate(0, "game", lookup_mode::make);
+  const auto number = nodes.locate(0, "game", lookup_mode::confirm);
+  nodes.run(key_table::lookup_timeout + 1s);
+  EXPECT_EQ(nodes.answer(number), unavailable_answer);
+}
+
+TEST(KeyTable, ANewNodeDoesNotDelayTheConfirmationsOfOthers) {
+  table_network nodes(1);
+  nodes.add().is_frozen = true;
+  nodes.join_all();
+  nodes.locate(0, "game", lookup_mode::make);
+  EXPECT_EQ(nodes.answer(nodes.locate(0, "game", lookup_mode::confirm)), nodes.held_by(0));
+}
+
 TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstConfirmation) {
   table_network nodes(3);
   nodes[2].is_frozen = true;
