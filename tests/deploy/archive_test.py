@@ -51,8 +51,9 @@ def archive():
     return pathlib.Path(os.environ['GOSSAMER_ARCHIVE'])
 
 
-def minimal_root(release):
-    return sh(HERE / 'unpacked-root.sh', release, sh('dpkg', '--print-architecture'), 'libstdc++6', 'busybox', timeout=1800)
+def minimal_root(release, *further_packages):
+    architecture = sh('dpkg', '--print-architecture')
+    return sh(HERE / 'unpacked-root.sh', release, architecture, 'libstdc++6', 'busybox', *further_packages, timeout=1800)
 
 
 def children_of(pid):

@@ -15,7 +15,7 @@ import tarfile
 import tempfile
 import threading
 
-from archive_test import (DEPLOY, HERE, Case, Root, assert_has_licences, attempt, children_of, make_archive,
+from archive_test import (DEPLOY, HERE, Case, Root, assert_has_licences, attempt, children_of, make_archive, minimal_root,
                           run_without_network, sh, until)
 
 SOURCES = DEPLOY.parent / 'gateway/npm_package'
@@ -34,6 +34,10 @@ def ask(event):
 
 class InRoot(Root):
     """The cases for each release."""
+
+    @classmethod
+    def original_root(cls):
+        return minimal_root(cls.release, 'libatomic1')  # Node needs it.
 
     def add_node(self):
         self.assertNotIn('libnode', sh('ldd', shutil.which('node')), 'needs a self-contained Node, such as the official build')

@@ -15,7 +15,7 @@ die() {
 
 case $* in
   musl) release=trixie packages=(musl busybox-static) ;;  # The musl of Debian 12 is too old for this Node.
-  debian11) release=bullseye packages=(libstdc++6 busybox-static) ;;
+  debian11) release=bullseye packages=(libstdc++6 libatomic1 busybox-static) ;;
   *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
 base=$("$(dirname "$0")/../unpacked-root.sh" "$release" "$(dpkg --print-architecture)" "${packages[@]}")
