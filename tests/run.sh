@@ -310,7 +310,7 @@ case $mode in
   --tsan) tsan "${@:2}" ;;
   --deploy)
     [[ $(id -u) -eq 0 ]] || refuse "--deploy needs root, for its containers and network namespaces"
-    configure "$preset"
+    configure deploy
     build tests_deploy
     GOSSAMER_PACKAGE=${GOSSAMER_PACKAGE:-$(deploy/package.sh)} || fail "cannot build the package"
     export GOSSAMER_PACKAGE
@@ -318,6 +318,7 @@ case $mode in
     ;;
   --long) long "${@:2}" ;;
   *)
+    [[ $mode != deploy_* || $mode == deploy_static_* ]] || preset=deploy
     configure "$preset"
     build_suite "$mode"
     TEST_FILTER=${2:-} run "$mode" -R "^$mode\$"
