@@ -22,9 +22,10 @@ export class Caller {
         method: 'POST', agent: this.#agent, headers: { authorization: `Bearer ${secret}` }, body: JSON.stringify(body),
       });
       if (![0, 200, 503].includes(response.status)) throw new Error(`${route} at ${this.boot.id}: ${response.body}`);
-      if (!senders.has(response.socket)) senders.set(response.socket, ++senderCount);
+      const connection = response.socket ?? response; // A call that could not connect may have no socket.
+      if (!senders.has(connection)) senders.set(connection, ++senderCount);
       const answer = response.status === 200 ? JSON.parse(response.body) : undefined;
-      const sender = senders.get(response.socket);
+      const sender = senders.get(connection);
       Object.assign(record, { sender, answeredAt: performance.now(), status: response.status, answer });
       return answer;
     });
