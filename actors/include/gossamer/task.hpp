@@ -182,12 +182,15 @@ inline task<void> task_promise<void>::get_return_object() noexcept {
   return task<void>(std::coroutine_handle<task_promise<void>>::from_promise(*this));
 }
 
-// A coroutine that frees itself at its end. It may be destroyed while it waits.
-struct detached_coroutine {
+// A coroutine that frees itself at its end. It may be destroyed while it waits. Its caller starts
+// it, because g++ 16 changes a plain counter in the frame when the creating call returns. A
+// coroutine that began within that call could by then be ending on another thread.
+struct [[nodiscard]] detached_coroutine {
+  std::coroutine_handle<> handle;
   struct promise_type {
     std::coroutine_handle<> root = std::coroutine_handle<promise_type>::from_promise(*this);
-    detached_coroutine get_return_object() const noexcept { return {}; }
-    std::suspend_never initial_suspend() const noexcept { return {}; }
+    detached_coroutine get_return_object() const noexcept { return {root}; }
+    std::suspend_always initial_suspend() const noexcept { return {}; }
     std::suspend_never final_suspend() const noexcept { return {}; }
     void return_void() const noexcept {}
     [[noreturn]] void unhandled_exception() const noexcept { std::terminate(); }
@@ -224,8 +227,9 @@ detached_coroutine run_to_end(owning_task<T> job, Done done, Failed on_error) {
 /// throw.
 template <class T, class Done, class Failed>
 void start(std::shared_ptr<const void> keep_alive, task<T> work, Done done, Failed on_error) {
-  run_to_end(owning_task<T>{std::move(keep_alive), std::move(work)}, std::move(done),
-             std::move(on_error));
+  const detached_coroutine coroutine = run_to_end(
+      owning_task<T>{std::move(keep_alive), std::move(work)}, std::move(done), std::move(on_error));
+  coroutine.handle.resume();
 }
 template <class T, class Done, class Failed>
 void start(task<T> work, Done done, Failed on_error) {
