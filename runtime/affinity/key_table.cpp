@@ -278,7 +278,10 @@ void key_table::advance_confirmation(const std::string& key, time_point now) {
   pending_key& confirmation = entry->second;
   if (record* const own = find(key, self_);
       !confirmation.has_asked && own != nullptr && own->is_held) {
-    if (!knows_earlier_keys()) {
+    const bool may_return = std::ranges::any_of(records_.at(key), [this](const record& other) {
+      return other.is_held && other.terms.is_used && departures_.contains(other.node);
+    });
+    if (!knows_earlier_keys() || (own->needs_majority && may_return)) {
       while (!confirmation.lookups.empty() && now >= confirmation.lookups.front().second)
         answer_first(confirmation, lookup_result::unavailable);
       if (confirmation.lookups.empty()) confirmations_.erase(entry);

@@ -337,6 +337,28 @@ TEST(KeyTable, TheKeysOfACrashedNodeAreFreeAfterTheOrphanTime) {
   EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
 }
 
+TEST(KeyTable, AMadeKeyIsNotConfirmedWhileItsOrphanMayReturn) {
+  table_network nodes(2);
+  for (const char* key : {"kept", "ended"}) {
+    nodes.ask(1, key);
+    nodes.use(1, key, nodes[1].keys.at(key));
+  }
+  nodes.run();
+  nodes.add();
+  nodes.join({0, 2});
+  const auto make = [&](const std::string& key) {
+    nodes.locate(0, key, lookup_mode::make);
+    return nodes.locate(0, key, lookup_mode::confirm);
+  };
+  const auto kept_number = make("kept");
+  const auto ended_number = make("ended");
+  nodes.run(3s, 100ms);
+  nodes.use(2, "kept", nodes[1].keys.at("kept"), 1);
+  nodes.run(key_table::orphan_time_max - 2s, 100ms);
+  EXPECT_EQ(nodes.answer(kept_number), nodes.held_by(2));
+  EXPECT_EQ(nodes.answer(ended_number), nodes.held_by(0));
+}
+
 TEST(KeyTable, OrphansWaitForAStartingNodeButNotForever) {
   table_network nodes(2);
   nodes.ask(1, "kept");
