@@ -24,7 +24,8 @@ class Driver {
   }
 
   #step(input) {
-    for (const effect of this.life.step({ ...input, isNeeded: this.life.memberCount > 0 }, this.now)) {
+    const hasMembers = this.life.memberCount > 0;
+    for (const effect of this.life.step({ ...input, isNeeded: hasMembers, mayHaveState: hasMembers }, this.now)) {
       if (effect === 'askHas') this.question = this.life.question;
       if (effect !== 'awaitTurnEnd') this.effects.push(effect + (this.now > 0 ? `@${this.now}` : ''));
     }
@@ -55,6 +56,8 @@ describe('a key without the rule has', () => checkRows({}, [
   ['has one vote', 'make make win make 99', 'vote'],
   ['awaits its vote despite a release', 'make release turnEnd 20 defeat', 'vote lose@20'],
   ['ignores a loss from before its vote', 'make displace win 5 displace', 'vote lose@5'],
+  ['is lost with a handler that has not answered yet', 'join displace', 'lose'],
+  ['yields in silence after a refused request', 'join GET:401 leave displace', 'closeMembers'],
   ['ignores the release of its old copy', 'use pause save release turnEnd 20 give resume', 'announce free@20'],
   ['follows a release if its handover fails', 'use pause save release 20 resume 9', 'announce free@21'],
   ['is not lost to its heir', 'use pause save give displace', 'announce free'],

@@ -118,6 +118,56 @@ describe('keys', () => {
     await arena.assertHolder(key, holder);
   }));
 
+  describe('an unused key that another worker makes', () => {
+    const makeAt = (maker, code) => maker.run(({ io }, code) => io.emit('created', { code }), code);
+
+    /** Lets a refused request bring a new key to some worker. */
+    async function unusedKey(arena) {
+      const key = newKey();
+      const { pid } = await arena.request(arena.workers[0], `/?game=${key}&status=404`);
+      const [loser, maker] = [true, false].map((isLoser) => arena.workers.find((worker) => (worker.pid === pid) === isLoser));
+      return { key, loser, maker };
+    }
+
+    it('ends in silence if the application has refused its traffic', shared(async (arena) => {
+      const { key, loser, maker } = await unusedKey(arena);
+      await makeAt(maker, key);
+      await waitFor(async () => !await holds(loser, key), 'the loss');
+      assert.deepEqual(await arena.history(key), []);
+    }));
+
+    it('is reported before and after its running handler has created the game', shared(async (arena) => {
+      const { key, loser, maker } = await unusedKey(arena);
+      const answer = assert.rejects(arena.request(loser, `/slow?game=${key}`), { code: 'ECONNRESET' });
+      await atGate(loser, key);
+      await makeAt(maker, key);
+      assert.deepEqual(await recorded(loser, key, 'keyLost'), [false]);
+      await answer;
+      await arena.openGate(key);
+      assert.deepEqual(await recorded(loser, key, 'keyLost', 2), [false, true]);
+      await arena.assertHolder(key, maker);
+    }));
+
+    it('is reported if middleware has created its game', alone({ count: 2 }, async (arena) => {
+      const { key, loser, maker } = await unusedKey(arena);
+      await loser.run(({ io, games, gate }, key) => void io.use(() => games.set(key, gate(key))), key);
+      arena.open(loser, { query: { game: key } });
+      await atGate(loser, key);
+      await makeAt(maker, key);
+      assert.deepEqual(await recorded(loser, key, 'keyLost'), [true]);
+    }));
+
+    it('is reported if the rule has knows of its state', alone({ count: 2 }, async (arena) => {
+      const { key, loser, maker } = await unusedKey(arena);
+      await loser.run(({ io, games, attach }, key) => {
+        games.set(key, ['banned']);
+        attach(io, { affinity: { has: (code) => games.has(code) } });
+      }, key);
+      await makeAt(maker, key);
+      assert.deepEqual(await recorded(loser, key, 'keyLost'), [true]);
+    }));
+  });
+
   it('a released key stays for a connect, an event or a request under way', alone({ count: 2 }, async (arena, front, holder) => {
     await holder.run(({ io, gate }) => void io.use((socket, proceed) => {
       const { game } = socket.handshake.query;

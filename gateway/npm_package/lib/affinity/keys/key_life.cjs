@@ -13,12 +13,14 @@ const assert = require('node:assert');
 
 /**
  * A member is a socket or an open request. `isNeeded` says that a member could create the state anew without running a rule.
- * @typedef {{ kind: 'join' | 'leave' | 'touch' | 'use' | 'make' | 'win' | 'defeat' | 'displace' }
+ * `mayHaveState` says that a handler may have created state, even if no client has been accepted yet.
+ * @typedef {{ kind: 'join' | 'leave' | 'touch' | 'use' | 'make' | 'win' | 'defeat' }
+ *   | { kind: 'displace', mayHaveState: boolean }
  *   | { kind: 'pause' | 'save' | 'give' | 'resume' }
  *   | { kind: 'release' | 'turnEnd' | 'check', isNeeded: boolean }
  *   | { kind: 'response', method: string | undefined, status: number }
  *   | { kind: 'answer', question: number, hasState: boolean | undefined }} Input
- * @typedef {'announce' | 'vote' | 'askHas' | 'awaitTurnEnd' | 'free' | 'lose'} Effect
+ * @typedef {'announce' | 'vote' | 'askHas' | 'awaitTurnEnd' | 'free' | 'lose' | 'closeMembers'} Effect
  * @typedef {'voting' | 'serving' | 'paused' | 'saved' | 'given' | 'ended'} Phase
  */
 
@@ -37,6 +39,8 @@ class KeyLife {
   memberCount = 0;
   /** True if the application has ended the key, which stays only for its members. */
   isReleased = false;
+  /** True if the key has ended without the application's consent. */
+  isLost = false;
   checkAt = Infinity;
   /** Until this time, the last member may be reloading its page. */
   idleAt = 0;
@@ -98,7 +102,8 @@ class KeyLife {
       case 'defeat': return this.#end('lose');
       case 'displace':
         if (this.phase === 'voting') return nothing; // The result of the vote is newer than this news.
-        return this.#end(this.phase === 'given' ? 'free' : 'lose');
+        if (this.phase === 'given') return this.#end('free');
+        return this.#end(this.isUsed || input.mayHaveState ? 'lose' : 'closeMembers');
       case 'pause': return this.#enter(['serving'], 'paused', now);
       case 'save': return this.#enter(['paused'], 'saved', now);
       case 'give': return this.#enter(['saved', 'given'], 'given', now);
@@ -137,6 +142,7 @@ class KeyLife {
   /** @param {Effect} effect */
   #end(effect) {
     this.phase = 'ended';
+    this.isLost = effect !== 'free';
     this.question = 0;
     this.checkAt = Infinity;
     return [effect];

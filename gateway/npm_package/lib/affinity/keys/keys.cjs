@@ -16,6 +16,7 @@ const { limitWarnings, warnOnce } = require('../../base/warnings.cjs');
 /**
  * @typedef {import('../../child/to_child.cjs').Tenure} Tenure
  * @typedef {import('../../base/internals.cjs').Socket} Socket
+ * @typedef {import('./key_life.cjs').Effect} Effect
  * @typedef {{ user: string, address: string, forwardedFor: string }} Claimant Who is charged for a new key.
  * @typedef {{ result: number, worker: string }} Location
  * @typedef {object} Member A socket or an open request that uses a key.
@@ -214,10 +215,10 @@ class Keys {
     return entry.hasMember((member) => member.isPending() || member.lastEntry === entry) || this.#loader.awaitsWrites(entry);
   }
 
-  /** @type {(entry: HeldKey, input: import('./key_life.cjs').Input, claimant?: Claimant) => void} */
+  /** @type {(entry: HeldKey, input: import('./key_life.cjs').Input, claimant?: Claimant) => readonly Effect[]} */
   #step(entry, input, claimant) {
     const { life } = entry;
-    if (!this.isHeld(entry)) return;
+    if (!this.isHeld(entry)) return [];
     const effects = life.step(input, this.#checks.now);
     const hasEnded = life.phase === 'ended';
     entry.tenure.isUsed = life.isUsed;
@@ -228,9 +229,10 @@ class Keys {
     for (const effect of effects) this.#execute(entry, effect, claimant);
     entry.changes?.notify();
     if (hasEnded) this.#affinity.closing.check();
+    return effects;
   }
 
-  /** @type {(entry: HeldKey, effect: import('./key_life.cjs').Effect, claimant?: Claimant) => unknown} */
+  /** @type {(entry: HeldKey, effect: Effect, claimant?: Claimant) => unknown} */
   #execute(entry, effect, claimant) {
     switch (effect) {
       case 'announce':
@@ -241,6 +243,7 @@ class Keys {
       case 'askHas': return this.#askHas(entry);
       case 'awaitTurnEnd': return setImmediate(() => this.#step(entry, { kind: 'turnEnd', isNeeded: this.#isNeeded(entry) }));
       case 'free': return this.#free(entry.key);
+      case 'closeMembers': return closeMembers(entry);
       default: return this.#lose(entry);
     }
   }
@@ -261,8 +264,7 @@ class Keys {
 
   /** @param {HeldKey} entry */
   async #lose(entry) {
-    if (!entry.life.isUsed) closeMembers(entry);
-    else if (await this.#affinity.collisions.evict(entry) && !this.held.has(entry.key)) this.#free(entry.key);
+    if (await this.#affinity.collisions.evict(entry) && !this.held.has(entry.key)) this.#free(entry.key);
   }
 
   /** @param {HeldKey} entry needs no timeout, because its next check replaces a question that has no answer */
@@ -386,14 +388,17 @@ class Keys {
 
   /** @param {HeldKey} entry is lost. The winner hears of that before its clients return, and again after their last writes. */
   async #tellWinner(entry) {
-    const { key } = entry;
     this.#loader.unload(entry);
-    const location = await this.#search.askChild(key, claimantOf());
-    if (location?.result !== lookupResults.held) return;
-    this.#workers.tell(location.worker, { kind: 'rival', key });
+    await this.#tellHolder(entry.key);
     if (!this.#loader.awaitsWrites(entry)) return;
     await waitWhile(() => this.#loader.awaitsWrites(entry));
-    this.#workers.tell(location.worker, { kind: 'rival', key });
+    await this.#tellHolder(entry.key);
+  }
+
+  /** @param {string} key If it has no holder now, the next one loads it anyway. */
+  async #tellHolder(key) {
+    const location = await this.#search.askChild(key, claimantOf());
+    if (location?.result === lookupResults.held) this.#workers.tell(location.worker, { kind: 'rival', key });
   }
 
   /** @type {(key: string) => Promise<boolean>} resolves when all workers know that this one uses the key, or another has it */
@@ -410,9 +415,8 @@ class Keys {
   onLost(key) {
     const entry = this.held.get(key);
     if (!entry) return;
-    const hadState = entry.life.isUsed && entry.life.phase !== 'given';
-    this.#step(entry, { kind: 'displace' });
-    if (!hadState || this.isHeld(entry)) return;
+    const mayHaveState = entry.life.isUsed || entry.hasMember((member) => member.isPending()) || this.mayHaveState(entry);
+    if (!this.#step(entry, { kind: 'displace', mayHaveState }).includes('lose')) return;
     reportLoss(key);
     if (this.#affinity.rules.load) this.#tellWinner(entry);
   }
@@ -489,8 +493,12 @@ class Keys {
     if (!entry.life.isInUse) this.#step(entry, { kind: 'touch' });
   }
 
-  /** @type {(entry: HeldKey, method: string | undefined, status: number) => void} */
-  noteAnswer(entry, method, status) {
+  /**
+   * A handler goes on after the loss of its key, so the state that it has created since then needs a further `keyLost`.
+   * @type {(entry: HeldKey, method: string | undefined, status: number, isFirstWrite?: boolean) => void}
+   */
+  noteAnswer(entry, method, status, isFirstWrite = true) {
+    if (entry.life.isLost && isFirstWrite && status < 400 && !this.held.has(entry.key)) this.#affinity.emitLoss(entry.key);
     if (!entry.life.isInUse) this.#step(entry, { kind: 'response', method, status });
     // The request is pending until the write that follows this call.
     if (entry.pause) process.nextTick(() => this.noteProgress(entry));
@@ -551,7 +559,7 @@ class Keys {
 /** @type {(key: string, refusal?: Refusal) => void} */
 function reportLoss(key, refusal) {
   const cause = refusal ? `it is refused: ${refusal.message}`
-    : 'another worker has held it for longer. If this server draws its codes, claim() each one before it is used';
+    : 'another worker has used it first. If this server draws its codes, claim() each one before it is used';
   warnOfLoss(`this worker gives up the key ${JSON.stringify(key)} and closes its clients, because ${cause}`);
 }
 

@@ -297,9 +297,10 @@ class Entrance {
       onRequestOver(request, output, leave);
       if (rules.load) this.#delayBodyEnd(request, entry, member);
       // Only an answer counts, because the client may leave before the application has refused it.
+      let writeCount = 0;
       for (const name of ['flushHeaders', 'write', 'end']) {
         wrap(output, name, (_, send, args) => {
-          keys.noteAnswer(entry, method, output.statusCode);
+          keys.noteAnswer(entry, method, output.statusCode, ++writeCount === 1);
           const result = send.apply(output, args);
           keys.noteProgress(entry);
           return result;
