@@ -11,8 +11,11 @@ import { root } from '../lib/options.mjs';
 
 const here = import.meta.dirname;
 const cargo_target = path.join(root, 'build/socketioxide');
-const node_peer = [process.execPath, '--expose-gc', path.join(here, 'peer.mjs')];
+const peer_args = ['--expose-gc', path.join(here, 'peer.mjs')];
+const node_peer = [process.execPath, ...peer_args];
 const uws_package = '@trufflesuite/uws-js-unofficial';
+/** The latest Node.js for which that package has a binary. */
+const uws_node_major = '20';
 
 /** Runs a program to its end, and returns what it has printed. */
 export function outputOf(program, args, options = {}) {
@@ -38,21 +41,27 @@ export function versionOf(name) {
   return JSON.parse(fs.readFileSync(file, 'utf8')).version;
 }
 
-export const nodeVersions = () => `Node ${process.versions.node}, socket.io ${versionOf('socket.io')}`;
+export const nodeVersions = (node = process.versions.node) => `Node ${node}, socket.io ${versionOf('socket.io')}`;
 
 export function wsVersion() {
   const nested = 'engine.io/node_modules/ws';
   return versionOf(fs.existsSync(path.join(here, 'node_modules', nested)) ? nested : 'ws');
 }
 
+const findUwsNode = () => outputOf(path.join(root, 'tests/node/find-node.sh'), [uws_node_major]).trim();
+
 export function prepareUws() {
   const version = versionOf(uws_package);
-  const binary = `binaries/uws_${process.platform}_${process.arch}_${process.versions.modules}.node`;
+  const { node, modules } = JSON.parse(outputOf(findUwsNode(), ['-p', 'JSON.stringify(process.versions)']));
+  const binary = `binaries/uws_${process.platform}_${process.arch}_${modules}.node`;
   if (!fs.existsSync(path.join(here, 'node_modules', uws_package, binary))) {
-    throw new Error(`${uws_package} has no binary for Node ${process.versions.node} on this system`);
+    throw new Error(`${uws_package} has no binary for Node ${node} on this system`);
   }
-  return `${nodeVersions()}, uWebSockets.js ${version}`;
+  return `${nodeVersions(node)}, uWebSockets.js ${version}`;
 }
+
+/** Like `alone`, for the arguments of a Node.js that serves with uWebSockets.js. */
+export const aloneOnUws = (args) => (run, env) => alone([findUwsNode(), ...args], { ENGINE: 'uws' })(run, env);
 
 function prepareSocketioxide() {
   const cwd = path.join(here, 'socketioxide');
@@ -123,7 +132,7 @@ export function serversOf(conformance) {
     single: [
       { ...gossamer, start: alone(...ours) },
       { key: 'ws', name: 'Node, ws', prepare: () => `${nodeVersions()}, ws ${wsVersion()}`, start: alone(node_peer) },
-      { key: 'uws', name: 'Node, uWebSockets', prepare: prepareUws, start: alone(node_peer, { ENGINE: 'uws' }) },
+      { key: 'uws', name: 'Node, uWebSockets', prepare: prepareUws, start: aloneOnUws(peer_args) },
       {
         key: 'socketioxide', name: 'socketioxide', prepare: prepareSocketioxide,
         start: alone([path.join(cargo_target, 'release/socketioxide-peer')]),

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { freePorts } from '../../../clients/lib/ports.mjs';
 import { formed } from '../../../lib/launcher.mjs';
 import { root } from '../../lib/options.mjs';
-import { alone, outputOf, prepareUws, startRedis, wsVersion } from '../servers.mjs';
+import { alone, aloneOnUws, outputOf, prepareUws, startRedis, wsVersion } from '../servers.mjs';
 
 const [defaultApp, setup, primary] = ['app.mjs', 'setup.mjs', 'primary.mjs'].map((name) => path.join(import.meta.dirname, name));
 
@@ -41,7 +41,7 @@ export function serversOf({ gossamer: program, node_flags }, app = defaultApp, e
   const ours = [['-r', path.join(root, 'gateway/npm_package/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program, ...env }];
   return [
     { key: 'ws', name: 'ws', children: 0, prepare: wsVersion, start: oneProcess(plain), startWorkers: stickyWorkers(plain) },
-    { key: 'uws', name: 'uWebSockets.js', children: 0, prepare: prepareUws, start: oneProcess(plain, { ENGINE: 'uws' }) },
+    { key: 'uws', name: 'uWebSockets.js', children: 0, prepare: prepareUws, start: aloneOnUws(plain) },
     {
       key: 'gossamer', name: 'gossamer', children: 1, prepare: () => outputOf(program, ['--version']).split('\n')[0],
       start: oneProcess(...ours), startWorkers: gossamerWorkers(...ours),
