@@ -71,13 +71,19 @@ void key_table::erase(const std::string& key, const node_id& node) {
   if (entry->second.empty()) records_.erase(entry);
 }
 
+void key_table::take(const std::string& key, const tenure& terms, time_point now) {
+  put(key, {self_, terms, /*is_held=*/true});
+  announce({change_kind::hold, key, terms}, now + tick);
+  listener_.on_taken(key, terms);
+}
+
 void key_table::give_up(const std::string& key) {
   erase(key, self_);
   announce({change_kind::release, key});
 }
 
-tenure key_table::new_tenure(std::uint64_t account) {
-  return {std::max(listener_.wall_time_us(), latest_us_ + 1), /*generation=*/0, account};
+tenure key_table::new_tenure(std::uint64_t account, bool is_used) {
+  return {std::max(listener_.wall_time_us(), latest_us_ + 1), /*generation=*/0, account, is_used};
 }
 
 // -- peers ----------------------------------------------------------------------------------------
@@ -97,7 +103,7 @@ void key_table::set_roster(const cluster::roster& members, time_point now) {
       queue_snapshot(peer_state, /*wants_snapshot=*/true);
   }
   for (const auto& [id, peer_state] : former_peers) {
-    if (peer_state.is_synced) departures_[id] = now;
+    if (peer_state.is_synced) departures_[id] = {now, peer_state.is_silent};
     spread_.set_available(id, /*is_available=*/false);
   }
   check_at_ = std::min(check_at_, now);
@@ -105,14 +111,17 @@ void key_table::set_roster(const cluster::roster& members, time_point now) {
 
 // A node gets a new id when it returns after the others have given it up. Its claims begin anew.
 void key_table::rename_self(const node_id& new_id) {
-  std::vector<std::pair<std::string, tenure>> held_keys;
+  std::vector<std::pair<std::string, record>> held_keys;
   for (const std::string& key : keys_of(self_)) {
-    if (const record& own = *find(key, self_); own.is_held) held_keys.emplace_back(key, own.terms);
+    if (const record& own = *find(key, self_); own.is_held) held_keys.emplace_back(key, own);
     erase(key, self_);
   }
   spread_.set_available(std::exchange(self_, new_id), /*is_available=*/false);
   spread_.set_available(self_, phase_ == node_phase::serving);
-  for (const auto& [key, terms] : held_keys) put(key, {self_, terms, /*is_held=*/true});
+  for (auto& [key, own] : held_keys) {
+    own.node = self_;
+    put(key, own);
+  }
   for (const auto& [id, peer_state] : peers_) lost(id);
 }
 
@@ -156,8 +165,10 @@ void key_table::queue_snapshot(peer& target, bool wants_snapshot) {
   for (const auto& [key, records] : records_) {
     const auto own = std::ranges::find(records, self_, &record::node);
     if (own == records.end()) continue;
-    const change_kind kind = own->is_held ? change_kind::hold : change_kind::claim;
-    target.unsent.changes.push_back({kind, key, own->terms});
+    const auto confirmation = confirmations_.find(key);
+    if (!own->is_held || (confirmation != confirmations_.end() && confirmation->second.has_asked))
+      target.unsent.changes.push_back({change_kind::claim, key, own->terms});
+    if (own->is_held) target.unsent.changes.push_back({change_kind::hold, key, own->terms});
   }
 }
 
@@ -207,8 +218,12 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
     return;
   }
   record* const known = find(key, sender);
-  if (kind == change_kind::challenge && own != nullptr && own->is_held && !lacks_majority(key))
-    reply(sender, {change_kind::confirm, key, terms});
+  if (kind == change_kind::challenge && own != nullptr && own->is_held) {
+    if (own->origin != key_origin::unconfirmed)
+      return reply(sender, {change_kind::confirm, key, terms});
+    listener_.on_displaced(key, sender, /*is_conflict=*/true);
+    return give_up(key);
+  }
   if (kind == change_kind::confirm && known != nullptr && known->challenged_us == terms.since_us)
     known->is_confirmed = true;
   if (kind != change_kind::claim && kind != change_kind::hold) return;
@@ -252,7 +267,8 @@ void key_table::make(const std::string& key, const key_lookup& lookup, time_poin
   if (is_new) spread_.count(self_);
   listener_.on_taken(key, terms);
   hold(key, terms, now);
-  if (record* const own = find(key, self_)) own->needs_majority = is_new;
+  if (record* const own = find(key, self_); own != nullptr && is_new)
+    own->origin = key_origin::made;
   listener_.on_located(lookup.number, lookup_result::held, self_);
 }
 
@@ -260,6 +276,8 @@ void key_table::confirm(const std::string& key, const key_lookup& lookup, time_p
   if (lookup_count_ == lookups_max)
     return listener_.on_located(lookup.number, lookup_result::unavailable, {});
   ++lookup_count_;
+  if (record* const own = find(key, self_); own != nullptr && own->origin == key_origin::made)
+    own->origin = key_origin::unconfirmed;
   confirmations_[key].lookups.emplace_back(lookup, now + lookup_timeout);
   advance_confirmation(key, now);
 }
@@ -276,12 +294,13 @@ void key_table::advance_confirmation(const std::string& key, time_point now) {
   const auto entry = confirmations_.find(key);
   if (entry == confirmations_.end()) return;
   pending_key& confirmation = entry->second;
-  if (record* const own = find(key, self_);
-      !confirmation.has_asked && own != nullptr && own->is_held) {
+  record* const own = find(key, self_);
+  const bool is_made = own != nullptr && own->origin == key_origin::unconfirmed;
+  if (!confirmation.has_asked && own != nullptr && own->is_held) {
     const bool may_return = std::ranges::any_of(records_.at(key), [this](const record& other) {
       return other.is_held && other.terms.is_used && departures_.contains(other.node);
     });
-    if (!knows_earlier_keys() || (own->needs_majority && may_return)) {
+    if (!knows_earlier_keys() || (is_made && may_return)) {
       while (!confirmation.lookups.empty() && now >= confirmation.lookups.front().second)
         answer_first(confirmation, lookup_result::unavailable);
       if (confirmation.lookups.empty()) confirmations_.erase(entry);
@@ -289,33 +308,61 @@ void key_table::advance_confirmation(const std::string& key, time_point now) {
     }
     confirmation.has_asked = true;
     confirmation.claimed_at = now;
-    confirmation.needs_majority = std::exchange(own->needs_majority, false);
     announce({change_kind::claim, key, own->terms});
     announce({change_kind::hold, key, own->terms});
   }
   const auto holder = holder_of(key);
+  std::optional result = holder ? lookup_result::held : lookup_result::unavailable;
+  if (holder == self_) result = count_votes(key, confirmation, now);
+  if (!result) return;
+  if (is_made && holder == self_ && result == lookup_result::held) {
+    own->origin = key_origin::voted;
+    // As with a claim, the wait in a partition must not outrank a key that was confirmed meanwhile.
+    if (confirmation.has_lacked_grants)
+      take(key, new_tenure(own->terms.account, /*is_used=*/true), now);
+  }
+  const node_id node = result == lookup_result::held ? holder.value_or(node_id{}) : node_id{};
+  while (!confirmation.lookups.empty()) answer_first(confirmation, *result, node);
+  confirmations_.erase(entry);
+}
+
+std::optional<lookup_result> key_table::count_votes(const std::string& key,
+                                                    pending_key& confirmation, time_point now) {
   std::size_t silent_count = 0;
   std::size_t deferred_count = 0;
   for (auto& [id, peer_state] : peers_) {
-    if (holder != self_ || !(peer_state.is_synced || peer_state.is_senior)) continue;
+    // A new peer has no keys, unless it returns from the partition for which this key has waited.
+    if (!peer_state.is_synced && !peer_state.is_senior && !confirmation.has_lacked_grants) continue;
     if (const auto vote = confirmation.votes.find(id); vote != confirmation.votes.end()) {
       deferred_count += vote->second ? 0 : 1;
     } else if (is_silent(id, peer_state, confirmation.claimed_at)) {
       ++silent_count;
     } else {
-      return;
+      return std::nullopt;
     }
   }
-  lookup_result result = holder ? lookup_result::held : lookup_result::unavailable;
-  if (holder == self_ && confirmation.needs_majority) {
-    const bool is_decided = silent_count == 0 || is_majority_without(silent_count + deferred_count);
-    confirmation.lacks_majority |= !is_decided;
-    if (!is_decided && has_quorum_ && checked_at_ < confirmation.lookups.front().second) return;
-    if (!is_decided || !has_quorum_) result = lookup_result::unavailable;
+  if (find(key, self_)->origin != key_origin::unconfirmed) return lookup_result::held;
+  if (!has_quorum_) return lookup_result::unavailable;
+  if (silent_count == 0 ? deferred_count == 0 && is_majority_without(0)
+                        : is_majority_without(silent_count + deferred_count))
+    return lookup_result::held;
+  confirmation.has_lacked_grants = true;
+  if (checked_at_ >= confirmation.lookups.front().second) return lookup_result::unavailable;
+  ask_again(key, confirmation, now);
+  return std::nullopt;
+}
+
+// A peer that knows this node's hold does not say by itself when the rival has gone.
+void key_table::ask_again(const std::string& key, pending_key& confirmation, time_point now) {
+  const auto waited = std::chrono::duration_cast<milliseconds>(now - confirmation.claimed_at);
+  if (waited < confirmation.retry_time) return;
+  confirmation.retry_time = waited + std::clamp(waited, tick, retry_time_max);
+  const tenure terms = find(key, self_)->terms;
+  for (const auto& [id, is_granted] : confirmation.votes) {
+    if (is_granted || !peers_.contains(id)) continue;
+    reply(id, {change_kind::claim, key, terms});
+    reply(id, {change_kind::hold, key, terms});
   }
-  const node_id node = result == lookup_result::held ? holder.value_or(node_id{}) : node_id{};
-  while (!confirmation.lookups.empty()) answer_first(confirmation, result, node);
-  confirmations_.erase(entry);
 }
 
 void key_table::hold(const std::string& key, const tenure& terms, time_point now) {
@@ -351,10 +398,7 @@ void key_table::settle(const std::string& key, time_point now) {
         give_up(key);
       } else if (has_won(pending)) {
         // A claim that has waited in a partition must not outrank a game that began meanwhile.
-        const tenure terms = new_tenure(own->terms.account);
-        put(key, {self_, terms, /*is_held=*/true});
-        announce({change_kind::hold, key, terms}, now + tick);
-        listener_.on_taken(key, terms);
+        take(key, new_tenure(own->terms.account), now);
       }
     }
     const auto holder = holder_of(key);
@@ -369,14 +413,12 @@ void key_table::yield_to_rival(const std::string& key) {
   const record* const own = find(key, self_);
   if (own == nullptr) return;
   for (record& rival : records_.at(key)) {
-    // The rival may have been confirmed meanwhile, so its age does not matter.
-    const bool is_beaten =
-        rival.node != self_ && rival.is_held && rival.terms.is_used && lacks_majority(key);
-    if (departures_.contains(rival.node) || !(is_beaten || outranks(rival, *own))) continue;
+    if (departures_.contains(rival.node) || !outranks(rival, *own)) continue;
     const bool is_handover = rival.terms.since_us == own->terms.since_us &&
                              rival.terms.generation > own->terms.generation;
     const bool is_conflict = own->terms.is_used && !is_handover;
-    if (is_conflict && !is_beaten && !challenge(key, own->terms, rival)) continue;
+    const bool needs_challenge = is_conflict && own->origin != key_origin::unconfirmed;
+    if (needs_challenge && !challenge(key, own->terms, rival)) continue;
     if (own->is_held && !own->terms.is_used) {
       if (displaced_.size() == displaced_max) displaced_.erase(displaced_.begin());
       displaced_.emplace(own->terms.since_us, own->terms.generation, key);
@@ -460,13 +502,13 @@ bool key_table::has_won(const pending_key& pending) {
   return is_majority_without(silent_count);
 }
 
-bool key_table::lacks_majority(const std::string& key) const {
-  const auto entry = confirmations_.find(key);
-  return entry != confirmations_.end() && entry->second.lacks_majority;
-}
-
+// A silent peer counts for as long as its orphans stay. At the end of a partition, the roster may
+// drop the last silent peer a moment before the others return.
 bool key_table::is_majority_without(std::size_t peer_count) const {
-  return 2 * peer_count < peers_.size() + 1 && member_count_ - peer_count >= members_min_;
+  const auto departed_count = static_cast<std::size_t>(std::ranges::count_if(
+      departures_, [](const auto& entry) { return entry.second.was_silent; }));
+  return 2 * peer_count + departed_count < peers_.size() + 1 &&
+         member_count_ - peer_count >= members_min_;
 }
 
 void key_table::answer_first(pending_key& pending, lookup_result result, const node_id& node) {
@@ -482,7 +524,7 @@ void key_table::expire_orphans(time_point now) {
       peers_, [](const auto& entry) { return entry.second.phase == node_phase::starting; });
   const milliseconds wait = may_return ? orphan_time_max : orphan_time;
   for (auto entry = departures_.begin(); entry != departures_.end();) {
-    if (now < entry->second + wait) {
+    if (now < entry->second.time + wait) {
       ++entry;
       continue;
     }

@@ -9,9 +9,10 @@
 //
 // A key that is made or marked as used has had no vote. Its `confirm` sends a claim and the hold
 // together. Each peer's answer follows its own holds, so of two makers at most one is confirmed.
-// If peers are silent, a made key needs the grants of a majority instead of their answers. A
-// maker that has had to wait for them gives way to any other maker. A new node asks only when it
-// has joined, and has the keys of the peers that were there before it.
+// A made key needs the grants of all peers, because one of them may know a rival that this node
+// does not. If peers are silent, the grants of a majority suffice. Until then, the key gives way to
+// an older used key, and to any holder that challenges it. A new node asks only when it has joined,
+// and has the keys of the peers that were there before it.
 //
 // The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
 // bring them back under a new node. Afterwards they are free, so a partition can give a key two
@@ -110,6 +111,8 @@ class key_table {
   static constexpr milliseconds retry_time_max{1280};
   static constexpr std::size_t displaced_max = 4096;
 
+  /// A made key is `unconfirmed` from the call of `confirm` until that succeeds.
+  enum class key_origin : std::uint8_t { voted, made, unconfirmed };
   /// One node's claim or hold. A key has several records only during a race or a conflict.
   struct record {
     node_id node;
@@ -119,7 +122,7 @@ class key_table {
     /// The `since_us` of this node's own tenure, once it has challenged this hold.
     std::optional<std::uint64_t> challenged_us{};
     bool is_confirmed = false;
-    bool needs_majority = false;  // True from `make` to `confirm`.
+    key_origin origin = key_origin::voted;
   };
   struct peer {
     bool has_service = false;  // False until the peer has listed its services.
@@ -131,17 +134,21 @@ class key_table {
     key_update unsent{};
     time_point send_at = time_point::max();
   };
+  struct departure {
+    time_point time;
+    bool was_silent = false;
+  };
   /// A key for which lookups wait, with the state of this node's claim.
   struct pending_key {
     std::list<std::pair<key_lookup, time_point>> lookups;  // Each lookup has its deadline.
     time_point claimed_at{};
     /// The least time from one claim to the next. It doubles, because claims that are withdrawn but
-    /// still on their way would otherwise make the rivals withdraw and claim without end.
+    /// still on their way would otherwise make the rivals withdraw and claim without end. For a
+    /// confirmation, it is the time from its first claim to its next one.
     milliseconds retry_time{};
-    std::map<node_id, bool> votes;  // True for a grant, and false for a deferred vote.
-    bool has_asked = false;         // True once a confirmation has sent its claim.
-    bool needs_majority = false;    // True for the confirmation of a made key.
-    bool lacks_majority = false;    // True once that confirmation has had to wait for a majority.
+    std::map<node_id, bool> votes;   // True for a grant, and false for a deferred vote.
+    bool has_asked = false;          // True once a confirmation has sent its claim.
+    bool has_lacked_grants = false;  // True once a confirmation has counted too few grants.
   };
 
   [[nodiscard]] static bool outranks(const record& a, const record& b);
@@ -150,8 +157,9 @@ class key_table {
   [[nodiscard]] std::vector<std::string> keys_of(const node_id& node) const;
   void put(const std::string& key, const record& new_record);
   void erase(const std::string& key, const node_id& node);
+  void take(const std::string& key, const tenure& terms, time_point now);
   void give_up(const std::string& key);
-  [[nodiscard]] tenure new_tenure(std::uint64_t account);
+  [[nodiscard]] tenure new_tenure(std::uint64_t account, bool is_used = false);
 
   void announce(const key_change& change, time_point send_at = time_point::min());
   void reply(const node_id& target, key_change change);
@@ -167,11 +175,15 @@ class key_table {
   void grant_next(const std::string& key);
   void make(const std::string& key, const key_lookup& lookup, time_point now);
   void confirm(const std::string& key, const key_lookup& lookup, time_point now);
-  [[nodiscard]] bool lacks_majority(const std::string& key) const;
   [[nodiscard]] bool is_majority_without(std::size_t peer_count) const;
-  /// Answers the lookups of `confirm` once each peer has answered, or may be left out as silent.
   [[nodiscard]] bool knows_earlier_keys();
+  /// Answers the lookups of `confirm` once each peer has answered, or may be left out as silent.
   void advance_confirmation(const std::string& key, time_point now);
+  /// Returns the result of a confirmation of this node's hold, or nothing while it must wait.
+  [[nodiscard]] std::optional<lookup_result> count_votes(const std::string& key,
+                                                         pending_key& confirmation, time_point now);
+  /// Repeats a confirmation's claim for the peers that have deferred their votes.
+  void ask_again(const std::string& key, pending_key& confirmation, time_point now);
   /// Marks a peer as silent if its answer to this claim is overdue, and says whether it is silent.
   [[nodiscard]] bool is_silent(const node_id& peer_id, peer& peer_state, time_point claimed_at);
   /// Claims a free key for the first waiting lookup that may have it, and answers those before it.
@@ -190,7 +202,7 @@ class key_table {
   std::size_t member_count_ = 1;  // It includes this node, and the members without a table.
   node_phase phase_ = node_phase::starting;
   std::map<node_id, peer> peers_;
-  std::map<node_id, time_point> departures_;  // When each node that may have orphans has gone.
+  std::map<node_id, departure> departures_;  // The nodes that have gone, and may have orphans.
   std::unordered_map<std::string, std::vector<record>> records_;
   std::map<std::string, pending_key> pending_;
   std::map<std::string, pending_key> confirmations_;

@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 3.25)
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 
 # 501: the keys of a restarting child are free at once
-plant(key_table.cpp "now < entry->second + wait" "now < entry->second + wait && !planted(501)")
+plant(key_table.cpp "now < entry->second.time + wait" "now < entry->second.time + wait && !planted(501)")
 # 502: an older unused key wins over a used key
 plant(key_table.cpp "!entry.terms.is_used," "!entry.terms.is_used && !planted(502),")
 # 503: a minority takes keys

@@ -161,6 +161,109 @@ TEST(KeyTable, AMakerThatWasCutOffDoesNotDisplaceAConfirmedKey) {
   EXPECT_EQ(nodes.holders("game"), node_numbers{1});
 }
 
+TEST(KeyTable, AMakerThatWasPausedDoesNotDisplaceAConfirmedKey) {
+  table_network nodes(3);
+  nodes.stalls = {{0, 1}, {0, 2}};
+  std::vector<std::uint64_t> numbers;
+  for (const std::size_t node : {0U, 1U}) {
+    nodes.locate(node, "game", lookup_mode::make);
+    numbers.push_back(nodes.locate(node, "game", lookup_mode::confirm));
+    nodes[0].is_frozen = true;
+    nodes.run(1s);
+  }
+  nodes[0].is_frozen = false;
+  nodes.stalls = {{2, 0}};
+  nodes.run();
+  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(1));
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
+/// Nodes 0 and 1 make one key, in this order, while node 0 hears nobody. Only node 1 is confirmed.
+struct cut_maker {
+  cut_maker() {
+    nodes.stalls = {{0, 1}, {1, 0}, {0, 2}, {2, 0}, {0, 3}, {3, 0}};
+    for (const std::size_t node : {0U, 1U}) {
+      nodes.locate(node, "game", lookup_mode::make);
+      numbers.push_back(nodes.locate(node, "game", lookup_mode::confirm));
+      nodes.run(1s);
+    }
+    EXPECT_EQ(nodes.answer(numbers[1]), nodes.held_by(1));
+  }
+  /// Ends the cut between nodes 0 to 2, whose waiting messages are lost.
+  void heal() {
+    for (table_host& host : nodes.hosts) host.outboxes.clear();
+    nodes.stalls.clear();
+    nodes.join({0, 1, 2});
+    for (const std::size_t peer : {1U, 2U}) nodes[0].table.lost(nodes.id(peer));
+    nodes.run(1s);
+  }
+
+  table_network nodes{4};
+  std::vector<std::uint64_t> numbers;
+};
+
+// A firewall that rejects has left one silent peer in the roster, and that peer has ended since.
+TEST(KeyTable, DecidesNothingAloneInTheMomentBeforeItsPeersReturn) {
+  cut_maker trial;
+  table_network& nodes = trial.nodes;
+  nodes.set_view(0, {3});
+  nodes.run(2s);
+  nodes.locate(2, "other");
+  const auto claim_number = nodes.locate(0, "other");
+  nodes.run(1s);
+  nodes.set_view(0, {});
+  nodes.run();
+  trial.heal();
+  EXPECT_EQ(nodes.answer(trial.numbers[0]), nodes.held_by(1));
+  EXPECT_EQ(nodes.answer(claim_number), nodes.held_by(2));
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
+TEST(KeyTable, AMakerThatWasCutOffWaitsForThePeersThatReturn) {
+  cut_maker trial;
+  table_network& nodes = trial.nodes;
+  nodes.set_view(0, {3});
+  nodes.run(2s);
+  nodes.set_view(0, {1, 2, 3});
+  nodes.run();
+  trial.heal();
+  EXPECT_EQ(nodes.answer(trial.numbers[0]), nodes.held_by(1));
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
+TEST(KeyTable, OfTwoConfirmedKeysInAPartitionTheEarlierConfirmedOneStays) {
+  cut_maker trial;
+  table_network& nodes = trial.nodes;
+  nodes.set_view(0, {});
+  nodes.run(2s);
+  EXPECT_EQ(nodes.answer(trial.numbers[0]), nodes.held_by(0));
+  trial.heal();
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
+// The roster of a node behind a firewall that rejects shrinks before its quorum ends.
+TEST(KeyTable, ConfirmsNoMadeKeyBelowTheMinimum) {
+  table_network nodes(1);
+  nodes[0].table.set_members_min(2);
+  nodes.locate(0, "game", lookup_mode::make);
+  const auto number = nodes.locate(0, "game", lookup_mode::confirm);
+  nodes.run(1s);
+  nodes[0].roster.has_quorum = false;
+  nodes.push_roster(0);
+  nodes.run();
+  EXPECT_EQ(nodes.answer(number), unavailable_answer);
+}
+
+TEST(KeyTable, AConfirmationSurvivesTheLossOfItsMessages) {
+  table_network nodes(2);
+  nodes.locate(0, "game", lookup_mode::make);
+  const auto number = nodes.locate(0, "game", lookup_mode::confirm);
+  nodes[0].outboxes.clear();
+  nodes[0].table.lost(nodes.id(1));
+  nodes.run();
+  EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
+}
+
 TEST(KeyTable, OnlyItsHolderReleasesAKey) {
   table_network nodes(2);
   nodes.ask(0, "game");
@@ -357,6 +460,32 @@ TEST(KeyTable, AMadeKeyIsNotConfirmedWhileItsOrphanMayReturn) {
   nodes.run(key_table::orphan_time_max - 2s, 100ms);
   EXPECT_EQ(nodes.answer(kept_number), nodes.held_by(2));
   EXPECT_EQ(nodes.answer(ended_number), nodes.held_by(0));
+}
+
+// Only node 0 knows the orphans of node 1, whose application returns as node 2.
+TEST(KeyTable, ANewNodeConfirmsNoMadeKeyWhileAPeerKnowsItsOrphan) {
+  table_network nodes(2);
+  for (const char* key : {"kept", "ended"}) {
+    nodes.ask(1, key);
+    nodes.use(1, key, nodes[1].keys.at(key));
+  }
+  nodes.run();
+  nodes.add();
+  nodes.add().clock_us += 1'000'000;
+  nodes[3].table.set_phase(node_phase::serving);
+  nodes.join({0, 2, 3});
+  nodes.run();
+  const auto make = [&](const std::string& key) {
+    nodes.locate(3, key, lookup_mode::make);
+    return nodes.locate(3, key, lookup_mode::confirm);
+  };
+  const auto kept_number = make("kept");
+  const auto ended_number = make("ended");
+  nodes.run(3s, 100ms);
+  nodes.use(2, "kept", nodes[1].keys.at("kept"), 1);
+  nodes.run(key_table::orphan_time_max - 1s, 100ms);
+  EXPECT_EQ(nodes.answer(kept_number), nodes.held_by(2));
+  EXPECT_EQ(nodes.answer(ended_number), nodes.held_by(3));
 }
 
 TEST(KeyTable, OrphansWaitForAStartingNodeButNotForever) {
