@@ -4,10 +4,10 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../lib/launcher.mjs';
 import { endless_ms, waitFor } from '../../lib/wait.mjs';
-import { barrier, each } from '../cluster/lib.mjs';
+import { barrier, each, fileAt, range } from '../cluster/lib.mjs';
 import {
-  alone, answerTo, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, newKey, recordWarnings, recorded,
-  release, retire, sharing,
+  alone, answerTo, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, newKey, next, recordWarnings,
+  recorded, release, retire, sharing,
 } from './lib.mjs';
 import { startPlayers } from './players.mjs';
 
@@ -39,6 +39,24 @@ const layouts = [['in a lone process', { count: 1, hasHosts: true }],
 for (const [place, layout] of layouts) {
   describe(`load ${place}`, () => {
     const shared = sharing({ ...layout, storage });
+
+    it("the guide's recipe for short codes replaces no game", alone({ ...layout, storage }, async (arena, ...workers) => {
+      const guide = fs.readFileSync(fileAt('../../../docs/affinity.md'), 'utf8');
+      const [, recipe] = /### Keys that the server makes[^]*?```js\n([^]*?)```/.exec(guide);
+      const draws = [storedKey('stored'), ...range(4).map(newKey)];
+      await each(workers, (worker) => worker.run(({ io, attach, games, evaluate }, recipe, draws) => {
+        const install = evaluate(`() => (io, attach, games, socket, randomCode, newGame) => { ${recipe} }`, []);
+        io.on('connection', (socket) => {
+          const codes = [...draws];
+          socket.removeAllListeners('create');
+          install(io, attach, games, socket, () => codes.shift(), () => []);
+        });
+      }, recipe, draws));
+      const clients = await each(range(4), (index) => arena.connect(workers[index % workers.length]));
+      const codes = await each(clients, ({ socket }) => next(socket.emit('create'), 'created'));
+      assert.deepEqual(codes.sort(), draws.slice(1).sort());
+      assert.deepEqual(await movesAt(arena, workers[0], draws[0]), ['stored']);
+    }));
 
     it('runs once, and all traffic of its key waits for it', shared(async (arena, front, other = front) => {
       const key = storedKey('stored');
