@@ -250,6 +250,18 @@ export const promises = {
       await client.write('late').noted('true early', 'late');
     },
   },
+  // Node 26 gives the body to the request, and earlier versions leave it on the socket.
+  'an upgrade has its body, and then the later bytes': {
+    prepare: ({ on }) => on('upgrade', async (req, socket, head) => {
+      const body = Buffer.concat(await req.toArray());
+      socket.write(`HTTP/1.1 101 OK\r\n\r\n${body}${head}`);
+      socket.pipe(socket);
+    }),
+    async client(client) {
+      await client.send('POST', [...upgrade, length(4)], 'body').reads(/101 OK\r\n\r\nbody$/);
+      await client.write('late').reads(/bodylate$/);
+    },
+  },
   'an upgraded socket writes after the client has ended': {
     prepare: ({ on }) => on('upgrade', (_, socket) => {
       socket.allowHalfOpen = true;

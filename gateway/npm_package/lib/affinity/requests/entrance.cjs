@@ -9,10 +9,10 @@ const { wrap } = require('../../base/internals.cjs');
 const { isWorker } = require('../../process/groups.cjs');
 const { endKeepAlive } = require('../../process/listeners.cjs');
 const { CloseLimits } = require('./close_limits.cjs');
-const { forwardRequest, forwardUpgrade, forwardWebSocket } = require('./forwarding.cjs');
+const { forwardRequest, forwardUpgrade, forwardWebSocket, hasUpgradeBody } = require('./forwarding.cjs');
 const { openGuest, tieToRequest } = require('../sockets/guests.cjs');
 const { callApplication, claimantOf } = require('../keys/keys.cjs');
-const { RemoteSocket, copyRequest, requestWithoutBody, urlOf } = require('./request_copy.cjs');
+const { RemoteSocket, copyRequest, requestOf, urlOf } = require('./request_copy.cjs');
 const { delayInputEnd, onRequestOver } = require('./request_ends.cjs');
 const { refuseConnection, refuseRequest, watchResponse } = require('./responses.cjs');
 const { Refusal, keyOf } = require('../keys/rules.cjs');
@@ -229,14 +229,16 @@ class Entrance {
     if (!child) throw new Refusal('unavailable');
     const [request, output, head] = args;
     const mayOpenSession = /[?&]transport=/.test(request.url); // The application may pass any path to the engine.
-    const tunnel = tunnels.open(worker, head?.length && !mayOpenSession ? { ...copy, head } : copy);
+    const isOwnUpgrade = copy.event === 'upgrade' && !mayOpenSession;
+    const sendsBody = isOwnUpgrade && hasUpgradeBody(request);
+    const tunnel = tunnels.open(worker, isOwnUpgrade ? { ...copy, head, hasUpgradeBody: sendsBody } : copy);
     if (copy.key) this.#affinity.dependents.noteTunnel(tunnel);
     if (!request[copyKey] && this.#server) {
       this.#closeLimits.add(tunnel, request, output);
       if (this.#isClosed) this.#closeLimits.start();
     }
     if (copy.event !== 'upgrade') return forwardRequest(tunnel, request, output);
-    if (!mayOpenSession) return forwardUpgrade(tunnel, args);
+    if (isOwnUpgrade) return forwardUpgrade(tunnel, args, sendsBody);
     return forwardWebSocket(tunnel, args, child, peers.find(({ id }) => id === worker)?.socketName ?? '');
   }
 
@@ -342,7 +344,7 @@ class Entrance {
       tunnel.takeHandshake = (handshake, responseLines) => this.#fetchWebSocket(tunnel, front, handshake, responseLines);
       // A session of Engine.IO gets its connection when it opens.
       if (this.#server && !this.#isForEngine(copy)) announce(this.#server, tunnel, copy.connection.encrypted);
-      if (!tunnel.destroyed) this.#serveCopy(requestWithoutBody(tunnel, copy), copy, [tunnel, copy.head ?? noBytes], entry);
+      if (!tunnel.destroyed) this.#serveCopy(requestOf(tunnel, copy), copy, [tunnel, copy.head ?? noBytes], entry);
       return;
     }
     // A handover must wait for the request, even before its head has arrived.
@@ -389,7 +391,7 @@ class Entrance {
    */
   repeatHandshake(copy, done) {
     const socket = new RemoteSocket(copy.connection);
-    const request = Object.assign(requestWithoutBody(socket, copy), { [copyKey]: copy });
+    const request = Object.assign(requestOf(socket, copy), { [copyKey]: copy });
     const response = copy.event === 'upgrade' ? undefined : new http.ServerResponse(request);
     const refuse = () => socket.destroy();
     const onRefused = () => done();

@@ -20,6 +20,8 @@ const { warnOnce } = require('../../base/warnings.cjs');
 /** A blocked holder must not make its fronts keep connections for ever. */
 const acceptTimeoutMs = 60_000;
 const headerBytesMax = 1 << 20;
+/** The signals that carry the body of an upgrade have no window. */
+const upgradeBodyBytesMax = 1 << 20;
 const hopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 
 /**
@@ -183,19 +185,39 @@ function pipeToClient(tunnel, socket) {
   };
 }
 
+/** @param {http.IncomingMessage} request Node 26 reads the body of an upgrade, whereas Node 24 leaves it on the socket. */
+const hasUpgradeBody = (request) => hasBody(request) && (!request.complete || request.readableLength > 0);
+
+/** @type {(tunnel: Tunnel, request: http.IncomingMessage, onEnd: () => void) => void} */
+function relayUpgradeBody(tunnel, request, onEnd) {
+  let sizeBytes = 0;
+  request.on('data', (chunk) => {
+    if ((sizeBytes += chunk.length) <= upgradeBodyBytesMax) return tunnel.signal('body', chunk);
+    warnOnce('limit_reached',
+      `limit reached: a forwarded upgrade has a body of over ${upgradeBodyBytesMax >> 20} MiB, and is closed`);
+    tunnel.abort();
+  }).on('end', () => {
+    tunnel.signal('body', null);
+    onEnd();
+  });
+}
+
 /**
  * Forwards an upgrade that the application itself serves.
- * @type {(tunnel: Tunnel, upgrade: [http.IncomingMessage, import('node:net').Socket, Buffer]) => Promise<boolean>}
- * @returns false if the request must go to another worker
+ * @param {Tunnel} tunnel
+ * @param {[http.IncomingMessage, import('node:net').Socket, Buffer]} upgrade the arguments of the server's event
+ * @param {boolean} sendsBody is the result of `hasUpgradeBody` that the holder has got
+ * @returns {Promise<boolean>} false if the request must go to another worker
  */
-async function forwardUpgrade(tunnel, [request, socket, head]) {
+async function forwardUpgrade(tunnel, [request, socket, head], sendsBody) {
   tunnel.on('keepAliveSet', (args) => socket.setKeepAlive?.(...args)).once('timeoutSet', () => socket.setTimeout?.(0));
   const acceptance = await acceptanceOf(tunnel, request.method);
   if (!acceptance) return false;
   socket.allowHalfOpen = true; // The holder's socket decides whether the client's end ends both directions.
   pipeToClient(tunnel, socket);
   if (!acceptance.isConnection) tunnel.write(head);
-  socket.pipe(tunnel);
+  if (sendsBody) relayUpgradeBody(tunnel, request, () => socket.pipe(tunnel));
+  else socket.pipe(tunnel);
   return true;
 }
 
@@ -232,4 +254,4 @@ async function forwardWebSocket(tunnel, [request, socket, head], child, socketNa
   return true;
 }
 
-module.exports = { forwardRequest, forwardUpgrade, forwardWebSocket };
+module.exports = { forwardRequest, forwardUpgrade, forwardWebSocket, hasUpgradeBody };

@@ -15,6 +15,7 @@ const { clearTimeout, setTimeout } = require('node:timers');
  * @property {Record<string, any>} connection
  * @property {boolean} [isHttp10]
  * @property {Buffer} [head] the bytes that have come with an upgrade
+ * @property {boolean} [hasUpgradeBody] is true if signals bring the body of an upgrade
  */
 
 /** @param {any} request */
@@ -64,12 +65,17 @@ function applyHead(request, { method, url, rawHeaders, isHttp10 }) {
   Object.assign(request, { method, url, headers: null })._addHeaderLines(rawHeaders, rawHeaders.length);
 }
 
-/** @type {(socket: any, copy: RequestCopy) => IncomingMessage} */
-function requestWithoutBody(socket, copy) {
+/** @type {(socket: any, copy: RequestCopy) => IncomingMessage} makes the request of an upgrade or a handshake */
+function requestOf(socket, copy) {
   const request = new IncomingMessage(socket);
   applyHead(request, copy);
-  Object.assign(request, { httpVersion: '1.1', httpVersionMajor: 1, httpVersionMinor: 1, complete: true });
-  request.push(null);
+  Object.assign(request, { httpVersion: '1.1', httpVersionMajor: 1, httpVersionMinor: 1, _read() {} });
+  const addToBody = (/** @type {Buffer | null} */ chunk) => {
+    request.complete = chunk === null;
+    request.push(chunk);
+  };
+  if (copy.hasUpgradeBody) socket.on('body', addToBody);
+  else addToBody(null);
   return Object.assign(request, { upgrade: copy.event === 'upgrade' });
 }
 
@@ -154,5 +160,5 @@ exports.RemoteSocket = RemoteSocket;
 exports.applyHead = applyHead;
 exports.copyRequest = copyRequest;
 exports.hasBody = hasBody;
-exports.requestWithoutBody = requestWithoutBody;
+exports.requestOf = requestOf;
 exports.urlOf = urlOf;
