@@ -492,7 +492,9 @@ class Connection extends EventEmitter {
       this.child.link.toChild.close(this.#number, reasons.indexOf(reason));
       this.#forget();
     };
-    if (this.router?.pendingKick) this.router.pendingKick.then(sendClose, sendClose);
+    const { pendingKick, pendingVotes } = this.router ?? {};
+    if (pendingVotes) pendingVotes.then(() => this.#unlink(reason));
+    else if (pendingKick) pendingKick.then(sendClose, sendClose);
     else if (this.#awaitsEvents) this.child.afterRoundTrip(sendClose);
     else sendClose();
   }

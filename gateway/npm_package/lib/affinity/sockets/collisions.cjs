@@ -23,8 +23,6 @@ class Collisions {
   #lossCounts = new Map();
   /** @type {Promise<boolean> | undefined} the result of `mayLeave` for the last message that waits */
   #lastVerdict;
-  /** @type {WeakMap<Connection, number>} the number of votes for which each client's packets wait */
-  #voteCounts = new WeakMap();
   #affinity;
 
   /** @param {import('../affinity.cjs').Affinity} affinity */
@@ -49,26 +47,29 @@ class Collisions {
     return (this.#lastVerdict = verdict);
   }
 
-  /** @type {(conns: Connection[], vote: Promise<unknown>) => Promise<void>} keeps the clients' further packets back until then */
-  async withhold(conns, vote) {
-    for (const conn of conns) this.#countVote(conn, 1);
-    const isLost = await vote;
+  /** @type {(conns: Connection[], vote: Promise<unknown>) => void} keeps the clients' further packets back until then */
+  withhold(conns, vote) {
     for (const conn of conns) {
-      if (isLost) this.#discardWithheld(conn);
-      this.#countVote(conn, -1);
-      if (isLost) conn.router?.close();
+      const { router, number, child: { link: { toChild } } } = conn;
+      if (!router) continue;
+      toChild.withhold(number, withholdActions.begin);
+      const decision = vote.then((isLost) => {
+        if (isLost) this.#discardWithheld(conn);
+        toChild.withhold(number, withholdActions.end);
+        if (isLost) router.close();
+      });
+      const votes = Promise.all([router.pendingVotes, decision]).then(() => {
+        if (router.pendingVotes === votes) router.pendingVotes = undefined;
+      });
+      router.pendingVotes = votes;
     }
   }
 
-  /** @type {(conn: Connection, change: number) => void} */
-  #countVote(conn, change) {
-    this.#voteCounts.set(conn, (this.#voteCounts.get(conn) ?? 0) + change);
-    conn.child.link.toChild.withhold(conn.number, change > 0 ? withholdActions.begin : withholdActions.end);
-  }
-
   /** @param {Connection} conn would otherwise get its packets when it is closed */
-  #discardWithheld(conn) {
-    if (this.#voteCounts.get(conn)) conn.child.link.toChild.withhold(conn.number, withholdActions.discard);
+  #discardWithheld({ router, child, number }) {
+    if (!router?.pendingVotes) return;
+    child.link.toChild.withhold(number, withholdActions.discard);
+    router.pendingVotes = undefined;
   }
 
   /** @param {string} key */
