@@ -104,10 +104,10 @@ export interface Gossamer<OwnKey extends Key = string> {
   once(event: 'keyLost', listener: (key: OwnKey) => void): this;
   off(event: 'keyLost', listener: (key: OwnKey) => void): this;
   /**
-   * Takes a key for this worker. Resolves to false if another worker holds it. It resolves to true after `load`, and no other
-   * worker can then make the key. The key may have state here, so check for that afterwards. Rejects at the limit of keys, after
-   * a signal to stop, during a handover, if `load` fails, and when it reaches too few other workers. The socket is charged for the
-   * key, and is one of its clients.
+   * Takes a key for this worker. Resolves to false if another worker holds it. It resolves to true after `load`, and no worker
+   * that reaches this one can then make the key. The key may have state here, so check for that afterwards. Rejects at the limit of
+   * keys, after a signal to stop, during a handover, if `load` fails, and when it reaches too few other workers. The socket is
+   * charged for the key, and is one of its clients.
    */
   claim(key: Key, socket?: { readonly nsp: object }): Promise<boolean>;
   /**

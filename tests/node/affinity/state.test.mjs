@@ -106,6 +106,20 @@ for (const [place, layout] of costlyLayouts) {
         await disconnected(listener);
         assert.deepEqual([codes, await arena.holdersOf(code), await gameAt(holder, code)], [[], [holder.pid], ['live']]);
       }));
+
+      it(`a client on ${name} that is closed at once gets only a code that is free`, shared(async (arena, front, holder) => {
+        const [liveCode, freeCode, codes] = [await keyAt(holder, ['live']), newKey(), []];
+        for (const code of [liveCode, freeCode]) {
+          const client = await arena.connect(front, transport);
+          client.socket.on('created', (game) => codes.push(game.code));
+          await front.run(({ socketOf }, id, code) => {
+            socketOf(id).emit('created', { code });
+            socketOf(id).disconnect(true);
+          }, client.id, code);
+          await disconnected(client);
+        }
+        assert.deepEqual(codes, [freeCode]);
+      }));
     }
 
     it('a key that is made just after a claim is not confirmed', shared(async (arena, front, holder) => {
@@ -158,3 +172,20 @@ for (const [place, layout] of costlyLayouts) {
     }
   });
 }
+
+// No seed has joined, so the new children read nothing from their workers until `cluster_join_time` has passed.
+it('no key gets a second holder after all children have ended and joined slowly', alone({ count: 0, hasHosts: true },
+  async (arena) => {
+    const seeds = range(3).map((index) => `127.0.0.${index + 1}:${arena.clusterPort}`).join();
+    const workers = await arena.grow(3, { GOSSAMER_CLUSTER_JOIN: seeds, GOSSAMER_CLUSTER_JOIN_TIME: '4s' });
+    const games = (await each(workers, (holder) => each(workers.filter((worker) => worker !== holder), async (rival) =>
+      ({ holder, rival, madeKey: await keyAt(holder, ['live']), askedKey: await keyAt(holder, ['live']) })))).flat();
+    for (const child of workers.map((worker) => worker.child())) process.kill(child, 'SIGKILL');
+    await each(workers, ({ app }) => app.process.says('the gossamer process has ended'));
+    await each(games, async ({ holder, rival, madeKey, askedKey }) => {
+      const [made, asked] = await Promise.all([arena.request(rival, `/new?code=${madeKey}`).catch(() => ({})),
+        arena.request(rival, `/?game=${askedKey}`)]);
+      assert.notEqual(made.status, 200);
+      assert.equal(asked.pid, holder.pid);
+    });
+  }));

@@ -38,8 +38,6 @@ class Workers extends EventEmitter {
   #formerPeers = [];
   /** The number of peers at the end of the last child, and the time until which they are awaited. */
   #awaited = { count: 0, until: 0 };
-  /** True from the start of a child that has to find those peers until its first list. Its start may take any time. */
-  #awaitsFirstList = false;
 
   /** The workers that take new keys. */
   get stayingIds() {
@@ -70,9 +68,15 @@ class Workers extends EventEmitter {
     }
   }
 
+  /** A child reads nothing until it has joined, which may take long. The other new children join at about the same time. */
   onNewChild() {
-    this.#awaitsFirstList = this.missesPeers;
-    if (this.#awaitsFirstList) this.#awaited.until = performance.now() + keySearchMs;
+    if (!this.missesPeers) return;
+    const awaited = this.#awaited;
+    awaited.until = performance.now() + keySearchMs;
+    this.child?.afterRoundTrip(() => {
+      awaited.until = performance.now() + returnWaitMs;
+      this.changes.notify();
+    });
   }
 
   /** @type {(worker: string) => boolean} true if the worker stops, or has just ended after a stop */
@@ -122,8 +126,6 @@ class Workers extends EventEmitter {
 
   /** @type {(ownId: string, peers: Peer[], otherCount: number) => void} */
   onList(ownId, peers, otherCount) {
-    if (this.#awaitsFirstList) this.#awaited.until = performance.now() + returnWaitMs;
-    this.#awaitsFirstList = false;
     this.ownId = ownId;
     this.#formerPeers = this.peers;
     this.peers = peers;
