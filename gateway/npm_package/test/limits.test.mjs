@@ -144,7 +144,7 @@ it('the room of a lost key stays local for 10 s if a disconnect handler hangs', 
   const { Collisions } = load('affinity/sockets/collisions.cjs');
   const collisions = new Collisions({ io: { _nsps: new Map() }, keys: { held: new Map() }, emitLoss: nothing });
   function evict(handler) {
-    const socket = new EventEmitter().on('disconnect', handler);
+    const socket = Object.assign(new EventEmitter().on('disconnect', handler), { conn: {} });
     return collisions.evict({ key: 'game', members: [{ socket, close: () => socket.emit('disconnect') }] });
   }
   assert.equal(await evict(nothing), true);
