@@ -267,10 +267,12 @@ void front_sessions::expire(time_point now) {
       if (!nsp_route.paused_at || now < *nsp_route.paused_at + pause_max) continue;
       nsp_route.paused_at.reset();
       overdue_sessions[number] = session.gate;
+      if (session.close_reason) continue;  // Only its paused route has stayed; see `on_close`.
+      log_limit(session.gate->home(),
+                "a client is closed, because the move of its socket has taken 60 s");
     }
   }
   for (const auto& [number, gate] : overdue_sessions) {
-    log_limit(gate->home(), "a client is closed, because the move of its socket has taken 60 s");
     on_close(number, disconnect_reason::transport_close);
     gate->close(disconnect_reason::transport_close);
   }

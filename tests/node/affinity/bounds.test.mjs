@@ -33,11 +33,17 @@ async function unservedClient(arena, front, holder) {
 
 // The first three cases wait for timers, and meanwhile the others run one after another.
 describe('bounds', { concurrency: 4 }, () => {
-  it('a move of 60 s closes the client, with a warning', alone({ count: 2 }, async (arena, front, holder) => {
+  it('only a move that lasts 60 s causes the warning of that limit', alone({ count: 3 }, async (arena, front, holder, victim) => {
+    const formerClient = await movingClient(arena, front, victim);
+    process.kill(victim.child(), 'SIGKILL');
+    await disconnected(formerClient);
+    const startedAt = Date.now();
     const client = await movingClient(arena, front, holder);
     arena.stage.pause(front.pid); // A running worker would give the move up after 30 s.
     await poll(() => client.disconnects[0], 'the disconnect', { patience_ms: 60_000 + patience_ms, pause_ms: 250 });
-    await front.app.process.says('limit reached: a client is closed, because the move of its socket has taken 60 s');
+    const [, loggedAt] = await front.app.process.says(
+      /(\S+Z) warn limit reached: a client is closed, because the move of its socket has taken 60 s/);
+    assert.ok(Date.parse(loggedAt) >= startedAt + 60_000, 'the warning is about the client that its holder\'s end has closed');
   }));
 
   it('a silent holder fails a move and a request, with warnings', alone({ count: 2 }, async (arena, front, holder) => {
