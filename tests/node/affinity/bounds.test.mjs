@@ -1,6 +1,7 @@
 // Rules see unauthenticated input, so keys and waiting packets have bounds.
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
+import net from 'node:net';
 import { describe, it } from 'node:test';
 import { closeGuestLater } from '../../../gateway/npm_package/lib/affinity/sockets/guests.cjs';
 import { flushWarnings } from '../../../gateway/npm_package/lib/base/warnings.cjs';
@@ -178,6 +179,31 @@ describe('bounds', { concurrency: 4 }, () => {
     resume();
     await holder.synced();
     await arena.assertHolder(key, holder);
+  }));
+
+  // Earlier versions of Node leave the body on the socket, where it has no limit.
+  it('the body of an upgrade may have 1 MiB on Node 26', alone({ count: 2 }, async (arena, front, holder) => {
+    const [key, bytesMax] = [await keyAt(holder), 1 << 20];
+    await holder.run(({ server }) => void server.on('upgrade', (request, socket, head) => {
+      let sizeBytes = head.length;
+      socket.on('error', () => {}).write('HTTP/1.1 101 OK\r\n\r\n');
+      const count = (chunk) => {
+        if ((sizeBytes += chunk.length) === Number(request.headers['content-length'])) socket.end('complete');
+      };
+      request.on('error', () => {}).on('data', count).on('end', () => socket.on('data', count));
+    }));
+    async function isComplete(sizeBytes) {
+      const socket = net.connect(front.port, '127.0.0.1').on('error', () => {});
+      let answer = '';
+      socket.on('data', (chunk) => { answer += chunk; });
+      socket.write(`POST /?game=${key} HTTP/1.1\r\nHost: game\r\nConnection: Upgrade\r\nUpgrade: lines\r\n`
+        + `Content-Length: ${sizeBytes}\r\n\r\n${'x'.repeat(sizeBytes)}`);
+      await next(socket, 'close');
+      return answer.endsWith('complete');
+    }
+    const hasLimit = await front.run(() => parseInt(process.versions.node, 10) >= 26);
+    assert.deepEqual([await isComplete(bytesMax), await isComplete(bytesMax + 1)], [true, !hasLimit]);
+    if (hasLimit) await front.app.process.says('limit reached: a forwarded upgrade has a body of over 1 MiB');
   }));
 
   it('over 1,024 open acks of a client cause a warning', alone({ count: 2 }, async (arena, front) => {
