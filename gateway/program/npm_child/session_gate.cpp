@@ -44,11 +44,17 @@ send_status session_gate::write(std::span<const shared_frame> frames) {
   if (is_discarding_) return send_status::queued;
   for (const shared_frame& frame : frames) sent_bytes_ += frame.size_bytes();
   if (round_ == 0 && withhold_count_ == 0) return session_->send(frames);
+  if (withhold_count_ != 0 && held_bytes_ > withheld_bytes_max) {
+    log_limit(context_.home, "a client is closed, because 64 MiB wait for the vote on a new key");
+    has_lost_packet_ = true;
+    return send_status::over_limit;
+  }
   for (const shared_frame& frame : frames) {
     held_frames_.push_back({round_, frame});
     held_bytes_ += frame.size_bytes();
   }
-  return held_bytes_ > held_bytes_max ? send_held(round_) : send_status::queued;
+  if (withhold_count_ != 0 || held_bytes_ <= held_bytes_max) return send_status::queued;
+  return send_held(round_);
 }
 
 void session_gate::hold(std::uint64_t round) {
@@ -146,7 +152,7 @@ void session_gate::check_budget() {
 
 void session_gate::close(disconnect_reason reason) {
   if (session_ == nullptr) return;
-  (void)send_held(round_);
+  if (withhold_count_ == 0) (void)send_held(round_);
   session_->close(reason);
 }
 

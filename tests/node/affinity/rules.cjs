@@ -31,6 +31,6 @@ exports.request = (url, request) => {
 };
 exports.connect = (namespace, auth) => /^\/game-(.*)/.exec(namespace)?.[1] ?? keyOf(auth.game);
 exports.event = (name, game) => ['join', 'play', 'late', 'unheard', 'quit'].includes(name) && keyOf(game);
-exports.sent = (name, first) => ['create', 'created'].includes(name) && first.code;
+exports.sent = (name, first) => ['create', 'created'].includes(name) && keyOf(first.code);
 exports.response = (url, json) => /^\/(new|slow)/.test(url.pathname) && json.code;
 exports.repeat = ['login', 'colour'];

@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { waitFor } from '../../lib/wait.mjs';
 import { barrier, each, range } from '../cluster/lib.mjs';
 import {
-  alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, keysOf, newKey, recordWarnings, recorded,
-  retire, sharing, transports,
+  alone, atGate, claim, costlyLayouts, disconnected, gameAt, handOver, holds, keyAt, keysOf, newKey, next, recordWarnings,
+  recorded, retire, sharing, transports,
 } from './lib.mjs';
 
 const warningOf = async (worker, code) => (await recorded(worker, code, 'warning')).join('\n');
@@ -120,7 +120,36 @@ for (const [place, layout] of costlyLayouts) {
         }
         assert.deepEqual(codes, [freeCode]);
       }));
+
+      it(`a client on ${name} that another worker closes gets no unconfirmed code`, shared(async (arena, front, holder) => {
+        const [code, client, codes] = [await keyAt(holder, ['live']), await arena.connect(front, transport), []];
+        const guest = client.socket.io.socket(`/game-${code}`);
+        await next(guest, 'connect');
+        client.socket.on('created', (game) => codes.push(game.code));
+        await front.run(({ socketOf }, id, code) => void socketOf(id).emit('created', { code: `gate:${code}` }), client.id, code);
+        await front.synced();
+        await holder.run(({ io }, code, id) => void io.of(`/game-${code}`).sockets.get(id).conn.close(), code, guest.id);
+        await disconnected(client);
+        assert.deepEqual(codes, []);
+      }));
     }
+
+    it('64 MiB may wait for the vote on a code, and more close the client', shared(async (arena, front, holder) => {
+      async function codesBefore(partCount, code) {
+        const [client, codes] = [await arena.connect(front), []];
+        client.socket.on('created', (game) => codes.push(game.code));
+        await front.run(({ socketOf }, id, code, partCount) => {
+          socketOf(id).emit('created', { code });
+          for (let index = 0; index < partCount; index++) socketOf(id).emit('part', Buffer.alloc(1 << 20));
+        }, client.id, code, partCount);
+        await waitFor(() => client.disconnects[0] ?? codes[0], 'the code or the disconnect');
+        return codes;
+      }
+      const [liveCode, freeCode] = [await keyAt(holder, ['live']), newKey()];
+      assert.deepEqual([await codesBefore(8, liveCode), await codesBefore(8, freeCode)], [[], [freeCode]]);
+      assert.deepEqual(await codesBefore(65, `gate:${newKey()}`), []);
+      await front.app.process.says('limit reached: a client is closed, because 64 MiB wait for the vote on a new key');
+    }));
 
     it('a key that is made just after a claim is not confirmed', shared(async (arena, front, holder) => {
       for (let round = 0; round < 30; round++) {

@@ -55,7 +55,7 @@ class SessionRouter {
   movedSockets;
   /** @type {Promise<unknown> | undefined} The child closes the session only after it; see kicks.cjs. */
   pendingKick;
-  /** @type {Promise<unknown> | undefined} A close would send the packets that wait for it; see collisions.cjs. */
+  /** @type {Promise<unknown> | undefined} A close would drop the packets that wait for it; see collisions.cjs. */
   pendingVotes;
   /** The moves of the session's sockets that are under way. */
   moveCount = 0;
