@@ -124,6 +124,20 @@ function addCommonCases(shared) {
     }
   }));
 
+  it('a kick with a close reaches a socket whose admission the front has not read', shared(async (arena, front, holder) => {
+    const [key, client] = [await keyAt(holder), await arena.connect(front)];
+    await holder.run(({ io, gate }, key) => void io.of(`/game-${key}`).use((_, admit) => gate(key).opened.then(admit)), key);
+    const guest = client.socket.io.socket(`/game-${key}`);
+    await atGate(holder, key);
+    const unblock = await front.block({ args: [client.id], after: ({ socketOf }, id) => {
+      queueMicrotask(() => process.nextTick(() => socketOf(id).disconnect(true))); // This runs right after the block.
+    } });
+    await Promise.all([next(guest, 'connect'), holder.run(({ gate }, key) => gate(key).open(), key)]);
+    const { id } = guest;
+    unblock();
+    assert.deepEqual(await recorded(holder, id, 'disconnect'), ['server namespace disconnect']);
+  }));
+
   it('each ack reaches its question, on each former worker', shared(async (arena, ...workers) => {
     const client = await arena.connect(workers[0]);
     for (const worker of [...workers, workers[0]]) {

@@ -13,6 +13,7 @@ const { packetTypes } = require('./packets.cjs');
 /**
  * @typedef {import('../affinity.cjs').Affinity} Affinity
  * @typedef {import('./session_router.cjs').SessionRouter} SessionRouter
+ * @typedef {{ worker: string, session: number }} FrontSession
  */
 
 /** @type {(router: SessionRouter) => Promise<unknown> | undefined} The connection must stay until the result resolves. */
@@ -22,7 +23,8 @@ function kickElsewhere(router) {
   const sockets = [...router.movedSockets ?? []];
   router.movedSockets = undefined;
   if (sockets.length === 0) return undefined;
-  for (const id of [workers.ownId, ...workers.peers.map((peer) => peer.id)]) workers.tell(id, { kind: 'kicked', sockets });
+  const note = { kind: 'kicked', sockets, front: { worker, session } };
+  for (const id of [workers.ownId, ...workers.peers.map((peer) => peer.id)]) workers.tell(id, note);
   for (const [nsp] of sockets) sendPacket(router.client, { type: packetTypes.disconnect, nsp });
   return undefined;
 }
@@ -37,8 +39,28 @@ function onKick({ workers }, { session, namespaces }) {
   return router.flush();
 }
 
-/** @type {(affinity: Affinity, note: { sockets: [namespace: string, id: string][] }) => void} */
-function onKicked(affinity, { sockets }) {
+/**
+ * Ends the sockets of a client's guests, and those that they still admit before they close.
+ * @type {(affinity: Affinity, front: FrontSession) => void}
+ */
+function kickGuests({ workers }, { worker, session }) {
+  for (const conn of workers.child?.sessions.values() ?? []) {
+    const front = conn.router?.isGuest ? conn.router.front : undefined;
+    if (front?.worker !== worker || front.session !== session) continue;
+    const endSockets = () => {
+      for (const { socket } of [...conn.mirrors]) callApplication(() => closeSocket(socket, 'server namespace disconnect'));
+    };
+    conn.prependOnceListener('close', endSockets);
+    endSockets();
+  }
+}
+
+/**
+ * An id is empty if the front has not read of the socket's admission. Release 0.7 sends no `front`.
+ * @type {(affinity: Affinity, note: { sockets: [namespace: string, id: string][], front?: FrontSession }) => void}
+ */
+function onKicked(affinity, { sockets, front }) {
+  if (front && sockets.some(([, id]) => id === '')) kickGuests(affinity, front);
   for (const [namespace, id] of sockets) {
     const selection = { nsp: affinity.nameOf(namespace), rooms: [nameOfRoom(id)], except: [], isLocal: true };
     affinity.noteCommand({ selection, kind: commandKinds.disconnect, rooms: [] }); // The socket may be on its way here.
