@@ -126,8 +126,9 @@ function addCommonCases(shared) {
 
   it('a kick with a close reaches a socket whose admission the front has not read', shared(async (arena, front, holder) => {
     const [key, client] = [await keyAt(holder), await arena.connect(front)];
-    await holder.run(({ io, gate }, key) => void io.of(`/game-${key}`).use((_, admit) => gate(key).opened.then(admit)), key);
-    const guest = client.socket.io.socket(`/game-${key}`);
+    await holder.run(({ io, gate }, key) => void io.of('/side').use(({ handshake }, admit) =>
+      (handshake.auth.game === key ? gate(key).opened.then(admit) : admit())), key);
+    const guest = client.socket.io.socket('/side', { auth: { game: key } });
     await atGate(holder, key);
     const unblock = await front.block({ args: [client.id], after: ({ socketOf }, id) => {
       queueMicrotask(() => process.nextTick(() => socketOf(id).disconnect(true))); // This runs right after the block.
