@@ -197,6 +197,7 @@ function relayUpgradeBody(tunnel, request, onEnd) {
       `limit reached: a forwarded upgrade has a body of over ${upgradeBodyBytesMax >> 20} MiB, and is closed`);
     tunnel.abort();
   }).on('end', () => {
+    tunnel.signal('trailers', request.rawTrailers);
     tunnel.signal('body', null);
     onEnd();
   });

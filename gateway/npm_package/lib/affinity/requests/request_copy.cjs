@@ -74,7 +74,11 @@ function requestOf(socket, copy) {
     request.complete = chunk === null;
     request.push(chunk);
   };
-  if (copy.hasUpgradeBody) socket.on('body', addToBody);
+  const addTrailers = (/** @type {string[]} */ lines) => {
+    request.complete = true; // From now on, Node takes header lines for trailers.
+    /** @type {any} */ (request)._addHeaderLines(lines, lines.length);
+  };
+  if (copy.hasUpgradeBody) socket.on('body', addToBody).on('trailers', addTrailers);
   else addToBody(null);
   return Object.assign(request, { upgrade: copy.event === 'upgrade' });
 }
