@@ -87,6 +87,20 @@ function addCommandCases(shared) {
     }
   }
 
+  it('a kick with a close reaches a socket that is admitted after it', shared(async (arena, front, holder) => {
+    const [key, client] = [await keyAt(holder), await connectUser(arena, front)];
+    await holder.run(({ io, hooks, record }, key, user) => {
+      hooks.stops.add(`handshake${user}`);
+      io.of(`/${key}`).on('connection', (socket) => socket.on('disconnect', (reason) => record(key, 'disconnect', reason)));
+    }, key, client.user);
+    client.socket.io.socket(`/${key}`, { auth: { game: key } });
+    await atGate(holder, client.user);
+    await command(front, client.id, 'disconnectSockets', true);
+    await closed(client);
+    await arena.openGate(client.user);
+    assert.deepEqual(await recorded(holder, key, 'disconnect'), ['server namespace disconnect']);
+  }));
+
   it('no kick is lost in a race with moves', shared(async (arena, ...workers) => {
     const keys = await each(workers, (worker) => keyAt(worker));
     await each(range(18), async (number) => {

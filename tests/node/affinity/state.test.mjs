@@ -1,6 +1,8 @@
 // The situations in which a worker could confirm a change and then lose it. loads.test.mjs covers the rule `load`.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { frontWaitMs } from '../../../gateway/npm_package/lib/affinity/sockets/guests.cjs';
 import { waitFor } from '../../lib/wait.mjs';
 import { barrier, each, range } from '../cluster/lib.mjs';
 import {
@@ -131,6 +133,21 @@ for (const [place, layout] of costlyLayouts) {
         await holder.run(({ io }, code, id) => void io.of(`/game-${code}`).sockets.get(id).conn.close(), code, guest.id);
         await disconnected(client);
         assert.deepEqual(codes, []);
+      }));
+
+      it(`a kick by another worker waits for the code of a client on ${name}`, shared(async (arena, front, holder) => {
+        const [key, code, client] = [await keyAt(holder), newKey(), await arena.connect(front, transport)];
+        const [guest, codes, { id }] = [client.socket.io.socket(`/game-${key}`), [], client];
+        await next(guest, 'connect');
+        client.socket.on('created', (game) => codes.push(game.code));
+        const reasons = each([client.socket, guest], (socket) => next(socket, 'disconnect'));
+        await front.run(({ socketOf }, id, code) => void socketOf(id).emit('created', { code: `gate:${code}` }), id, code);
+        await holder.run(({ io }, key, id) => void io.of(`/game-${key}`).sockets.get(id).disconnect(true), key, guest.id);
+        await recorded(front, id, 'disconnect');
+        if (name === 'polling') await delay(frontWaitMs + 100); // The vote may take longer than a guest waits for an answer.
+        await barrier([front, holder], []);
+        await arena.openGate(code);
+        assert.deepEqual([await reasons, codes], [['io server disconnect', 'io server disconnect'], [`gate:${code}`]]);
       }));
     }
 

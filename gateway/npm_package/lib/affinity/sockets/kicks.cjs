@@ -9,17 +9,32 @@ const { nameOfRoom } = require('../../base/values.cjs');
 const { frontWaitMs } = require('./guests.cjs');
 const { callApplication } = require('../keys/keys.cjs');
 const { packetTypes } = require('./packets.cjs');
+const { within } = require('../keys/waits.cjs');
 
 /**
  * @typedef {import('../affinity.cjs').Affinity} Affinity
  * @typedef {import('./session_router.cjs').SessionRouter} SessionRouter
- * @typedef {{ worker: string, session: number }} FrontSession
+ * @typedef {Omit<import('./guests.cjs').Front, 'id'>} FrontSession
  */
+
+/** A kick is needed only until the sockets that were on their way have arrived, so older ones are forgotten. */
+const kickedFrontsMax = 10_000;
+/** @type {Set<string>} the sessions of the latest kicked clients, oldest first */
+const kickedFronts = new Set();
+
+/** @type {(front: FrontSession) => string} */
+const nameOfFront = ({ worker, session }) => `${worker} ${session}`;
+
+/** @param {SessionRouter} router is a guest. Its close would drop the packets that wait for a vote at the front. */
+async function askFront({ affinity: { workers }, front: { worker, session }, routes }) {
+  const note = { kind: 'kick', session, namespaces: [...routes.keys()] };
+  while (await workers.ask(worker, note, frontWaitMs) === 'voting');
+}
 
 /** @type {(router: SessionRouter) => Promise<unknown> | undefined} The connection must stay until the result resolves. */
 function kickElsewhere(router) {
   const { affinity: { workers }, front: { worker, session } } = router;
-  if (router.isGuest) return workers.ask(worker, { kind: 'kick', session, namespaces: [...router.routes.keys()] }, frontWaitMs);
+  if (router.isGuest) return askFront(router);
   const sockets = [...router.movedSockets ?? []];
   router.movedSockets = undefined;
   if (sockets.length === 0) return undefined;
@@ -29,30 +44,22 @@ function kickElsewhere(router) {
   return undefined;
 }
 
-/** @type {(affinity: Affinity, note: { session: number, namespaces: string[] }) => Promise<void> | undefined} */
-function onKick({ workers }, { session, namespaces }) {
+/** @type {(affinity: Affinity, note: { session: number, namespaces: string[] }) => Promise<'voting' | undefined>} */
+async function onKick({ workers }, { session, namespaces }) {
   const router = workers.child?.sessions.get(session)?.router;
   if (!router) return undefined;
   for (const namespace of namespaces) router.movedSockets?.delete(namespace);
   callApplication(() => kickElsewhere(router));
   for (const { socket } of router.conn.mirrors) callApplication(() => socket.disconnect());
-  return router.flush();
+  await router.flush();
+  if (router.pendingVotes) await within(router.pendingVotes, frontWaitMs / 2);
+  return router.pendingVotes && 'voting';
 }
 
-/**
- * Ends the sockets of a client's guests, and those that they still admit before they close.
- * @type {(affinity: Affinity, front: FrontSession) => void}
- */
-function kickGuests({ workers }, { worker, session }) {
-  for (const conn of workers.child?.sessions.values() ?? []) {
-    const front = conn.router?.isGuest ? conn.router.front : undefined;
-    if (front?.worker !== worker || front.session !== session) continue;
-    const endSockets = () => {
-      for (const { socket } of [...conn.mirrors]) callApplication(() => closeSocket(socket, 'server namespace disconnect'));
-    };
-    conn.prependOnceListener('close', endSockets);
-    endSockets();
-  }
+/** @param {SessionRouter} router loses its sockets if it is a guest of a kicked client */
+function endIfKicked({ isGuest, front, conn }) {
+  if (!isGuest || !kickedFronts.has(nameOfFront(front))) return;
+  for (const { socket } of [...conn.mirrors]) callApplication(() => closeSocket(socket, 'server namespace disconnect'));
 }
 
 /**
@@ -60,7 +67,13 @@ function kickGuests({ workers }, { worker, session }) {
  * @type {(affinity: Affinity, note: { sockets: [namespace: string, id: string][], front?: FrontSession }) => void}
  */
 function onKicked(affinity, { sockets, front }) {
-  if (front && sockets.some(([, id]) => id === '')) kickGuests(affinity, front);
+  if (front && kickedFronts.add(nameOfFront(front)).size > kickedFrontsMax) {
+    const [oldestFront] = kickedFronts;
+    kickedFronts.delete(oldestFront);
+  }
+  if (sockets.some(([, id]) => id === '')) {
+    for (const { router } of affinity.workers.child?.sessions.values() ?? []) if (router) endIfKicked(router);
+  }
   for (const [namespace, id] of sockets) {
     const selection = { nsp: affinity.nameOf(namespace), rooms: [nameOfRoom(id)], except: [], isLocal: true };
     affinity.noteCommand({ selection, kind: commandKinds.disconnect, rooms: [] }); // The socket may be on its way here.
@@ -69,4 +82,4 @@ function onKicked(affinity, { sockets, front }) {
   }
 }
 
-module.exports = { kickElsewhere, onKick, onKicked };
+module.exports = { endIfKicked, kickElsewhere, onKick, onKicked };

@@ -14,7 +14,7 @@ const { asFrame, asList } = require('../../child/fields.cjs');
 const { routeActions } = require('../../child/messages.cjs');
 const { askForFault } = require('./guests.cjs');
 const { callApplication } = require('../keys/keys.cjs');
-const { kickElsewhere } = require('./kicks.cjs');
+const { endIfKicked, kickElsewhere } = require('./kicks.cjs');
 const { inputOf, kindOf, packetTypes } = require('./packets.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
 const { SocketRoute } = require('./socket_route.cjs');
@@ -92,6 +92,7 @@ class SessionRouter {
       else this.#frames.push(frame ?? '');
     });
     conn.on('close', () => {
+      endIfKicked(this); // A socket may have arrived after the kick.
       this.#takeFrames();
       for (const route of this.routes.values()) guard(conn, () => route.onSessionClose());
     });
