@@ -151,6 +151,59 @@ for (const [place, layout] of costlyLayouts) {
       }));
     }
 
+    const senders = {
+      'its old socket': ({ hooks }, id, code) => void hooks[id].emit('created', { code }),
+      'a broadcast': ({ io }, id, code) => void io.to(id).emit('created', { code }),
+    };
+    for (const [sender, send] of Object.entries(senders)) {
+      for (const returnTime of ['before', 'during', 'after']) {
+        it(`a client that recovers ${returnTime} the vote gets only a free code from ${sender}`,
+          shared(async (arena, front, holder) => {
+            const [liveCode, freeCode, codes, recoveries] = [await keyAt(holder, ['live']), newKey(), [], []];
+            for (const code of [liveCode, freeCode]) {
+              const client = await arena.connect(front);
+              const { socket, id } = client;
+              const connectAgain = async () => {
+                await waitFor(() => socket.io.engine.readyState === 'closed', 'the end of the connection');
+                socket.connect();
+              };
+              const recover = async () => {
+                await connectAgain();
+                await waitFor(() => front.run(({ socketOf }, id) => Boolean(socketOf(id)), id), 'the recovery');
+              };
+              socket.on('created', (game) => codes.push(game.code));
+              await barrier([front], [client]);
+              await front.run(({ hooks, socketOf }, id) => { hooks[id] = socketOf(id); }, id);
+              socket.io.engine.close();
+              await recorded(front, id, 'disconnect');
+              if (returnTime === 'before') await recover();
+              await front.run(send, id, `gate:${code}`);
+              if (returnTime === 'during') await recover();
+              await arena.openGate(code);
+              if (code === liveCode) await recorded(front, code, 'keyLost');
+              if (code === liveCode || returnTime === 'after') await connectAgain();
+              await waitFor(() => socket.connected, 'the return');
+              await barrier([front], [client]);
+              recoveries.push(client.id === id);
+            }
+            assert.deepEqual([codes, recoveries], [[`gate:${freeCode}`], [false, true]]);
+          }));
+      }
+    }
+
+    for (const [company, count] of Object.entries({ alone: 1, 'with a peer': 2 })) {
+      it(`io.close() waits for the vote on a code, ${company}`, alone({ ...layout, count }, async (arena, front) => {
+        const [code, client, codes] = [newKey(), await arena.connect(front), []];
+        client.socket.on('created', (game) => codes.push(game.code));
+        await front.run(({ io, socketOf }, id, code) => void setImmediate(() => {
+          socketOf(id).emit('created', { code: `alias:${code}` });
+          io.close(() => process.exit());
+        }), client.id, code);
+        await disconnected(client);
+        assert.deepEqual(codes, [`alias:${code}`]);
+      }));
+    }
+
     it('64 MiB may wait for the vote on a code, and more close the client', shared(async (arena, front, holder) => {
       async function codesBefore(partCount, code) {
         const [client, codes] = [await arena.connect(front), []];

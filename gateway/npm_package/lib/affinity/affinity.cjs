@@ -42,18 +42,25 @@ const affinities = new WeakMap();
 const classHooks = {
   sent(socket, event) {
     const affinity = socket.conn.router?.affinity;
-    if (affinity?.rules.sent) affinity.onSent(event, () => [socket.conn.routeOf(socket)]);
+    if (!affinity?.rules.sent) return;
+    const { id, nsp } = socket;
+    const vote = affinity.onSent(event, () => {
+      const receiver = nsp.sockets.get(id) ?? socket; // The event of an ended socket reaches the one that has recovered.
+      return [receiver.conn.routeOf(receiver)];
+    });
+    if (vote) affinity.collisions.withholdFromSessions({ namespace: nsp.name, rooms: new Set([id]) }, vote);
   },
   broadcast({ adapter, rooms, exceptRooms: except }, event) {
     const affinity = affinities.get(adapter.nsp?.server);
     affinity?.strayBroadcasts.check(adapter.nsp, rooms, except);
-    affinity?.onSent(event, () => {
+    const vote = affinity?.onSent(event, () => {
       /** @type {(SocketRoute | undefined)[]} */
       const routes = [];
       if (rooms.size === 0) return routes; // An event for all sockets ties none of them to its key.
       adapter.apply({ rooms, except }, (/** @type {Socket} */ socket) => routes.push(socket.conn.routeOf(socket)));
       return routes;
     });
+    if (vote && rooms.size > 0) affinity?.collisions.withholdFromSessions({ namespace: adapter.nsp.name, rooms, except }, vote);
   },
 };
 
@@ -104,7 +111,8 @@ class Affinity {
     this.workers.handlers.set('kick', (note) => onKick(this, note));
     this.workers.handlers.set('kicked', (note) => onKicked(this, note));
     for (const [engine, server] of lifetime.engines) this.serve(engine, server);
-    wrap(io, 'close', (_, close, args) => this.#delayedClose.after(this.handover.beforeStop(), () => close.apply(io, args)));
+    wrap(io, 'close', (_, close, args) => this.#delayedClose.after(this.handover.beforeStop(), () =>
+      this.#delayedClose.after(this.collisions.whenDecided(), () => close.apply(io, args))));
     delayStops();
   }
 
@@ -208,10 +216,11 @@ class Affinity {
    * @param {unknown[]} event
    * @param {() => (SocketRoute | undefined)[]} findReceivers names the sockets that use the key from now on
    * @param {Connection} [formerReceiver] gets the event although its socket has moved away
+   * @returns {Promise<unknown> | undefined} the vote for which the event waits. It resolves to a refusal if it is lost.
    */
   onSent(event, findReceivers, formerReceiver) {
     const result = keyOf(this.rules, 'sent', event);
-    if (!result) return;
+    if (!result) return undefined;
     const routes = findReceivers().flatMap((route) => route ?? []);
     const make = (/** @type {string} */ key) => {
       if (key) this.keys.make(key, claimantOf(routes[0]?.router.request, routes[0]?.socket));
@@ -222,6 +231,7 @@ class Affinity {
     const vote = typeof result === 'string' ? make(result)
       : result.then(make, (failure) => void this.keys.noteRefusal(failure, ''));
     if (vote) this.collisions.withhold(formerReceiver ? [formerReceiver] : routes.map(({ router }) => router.conn), vote);
+    return vote;
   }
 
   /** @type {(key: string, socket?: Socket) => Promise<boolean>} */

@@ -3,17 +3,22 @@
 //
 // The child knows of a loss first, and confines the broadcasts and commands until the key is released; see `names_lost_key` in
 // gateway/program/npm_child/app_affinity.hpp. It cannot read the messages between applications, so these wait here for the vote.
-// The packet that announces a key waits in the child, and is discarded if the vote is lost.
+// The packet that announces a key waits in the child, and is discarded if the vote is lost. Connection state
+// recovery has then stored that packet too, so the sessions that it was for end.
 'use strict';
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { namespacesOf } = require('../../base/internals.cjs');
-const { withholdActions } = require('../../child/messages.cjs');
+const { commandKinds, withholdActions } = require('../../child/messages.cjs');
+const { receiversOf } = require('../../adapter/adapter.cjs');
 const { callApplication } = require('../keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
 const { within } = require('../keys/waits.cjs');
 const { warnOnce } = require('../../base/warnings.cjs');
 
-/** @typedef {import('../../engine/connection.cjs').Connection} Connection */
+/**
+ * @typedef {import('../../engine/connection.cjs').Connection} Connection
+ * @typedef {import('../../adapter/adapter.cjs').Selection & { namespace: string }} Audience The receivers of a packet.
+ */
 
 /** Keeps a handler that hangs from cutting this worker off from the winner's room for ever. */
 const handlerWaitMs = 10_000;
@@ -23,6 +28,8 @@ class Collisions {
   #lossCounts = new Map();
   /** @type {Promise<boolean> | undefined} the result of `mayLeave` for the last message that waits */
   #lastVerdict;
+  /** @type {Map<Audience, Promise<unknown>>} the open votes of the packets that recovery has stored */
+  #storedVotes = new Map();
   #affinity;
 
   /** @param {import('../affinity.cjs').Affinity} affinity */
@@ -63,6 +70,39 @@ class Collisions {
       });
       router.pendingVotes = votes;
     }
+  }
+
+  /**
+   * Keeps a packet from the sessions that are away from this worker. Call it after `withhold`, because a close saves sessions.
+   * @type {(audience: Audience, vote: Promise<unknown>) => void}
+   */
+  withholdFromSessions(audience, vote) {
+    const { child } = this.#affinity.workers;
+    if (!child?.hasRecovery) return;
+    this.#storedVotes.set(audience, vote);
+    vote.then((isLost) => {
+      this.#storedVotes.delete(audience);
+      if (!isLost) return;
+      // The child applies a local command only to the sessions that are away.
+      const sessions = receiversOf(this.#affinity.nameOf(audience.namespace), audience, true);
+      child.link.toChild.command(sessions, commandKinds.disconnect, []);
+    });
+  }
+
+  /** @param {import('../../base/internals.cjs').Socket} socket is about to get the packets that it has missed */
+  onRecovery(socket) {
+    const isInAny = (/** @type {Iterable<any>} */ rooms = []) => [...rooms].some((room) => socket.rooms.has(room));
+    for (const [audience, vote] of this.#storedVotes) {
+      if (audience.namespace !== socket.nsp.name || !isInAny(audience.rooms) || isInAny(audience.except)) continue;
+      this.withhold([socket.conn], vote);
+      this.withholdFromSessions(audience, vote);
+    }
+  }
+
+  /** @returns {Promise<unknown> | undefined} resolves when the packets that wait now have left, and is missing if none waits */
+  whenDecided() {
+    const votes = [...this.#affinity.workers.child?.sessions.values() ?? []].flatMap(({ router }) => router?.pendingVotes ?? []);
+    return votes.length > 0 ? Promise.all(votes) : undefined;
   }
 
   /** @param {Connection} conn would otherwise get its packets when it is closed */

@@ -494,6 +494,7 @@ class SocketRoute {
     this.sockets = [...this.sockets, socket];
     this.connectFrames = connectFrames;
     this.#state.onVerdict(true);
+    if (socket.recovered) this.router.affinity.collisions.onRecovery(socket);
     for (const entry of this.#entries) this.#use(entry);
     if (this.identity) this.arrival?.onAdmission();
     else this.router.noteAdmission(socket);

@@ -1,4 +1,4 @@
-// Delays `io.close()` until a handover or a drain has ended.
+// Delays `io.close()` until a handover, a drain or the vote on an announced key has ended.
 //
 // The server accepts connections meanwhile. An application that closes its connections together with `io.close()` expects that
 // none remains, so those calls are repeated when the server stops listening.
