@@ -130,8 +130,11 @@ describe('SIGTERM', { concurrency: 2 }, () => {
     assert.match(site.app.log, /and 1 HTTP request/);
   });
 
+  // The work does not refer to the promise, as with Q, or with Bluebird after a callback of `then` has returned a promise.
   it('waits for a promise of a library that shows its state', async (t) => {
     const site = await new Site(t, { 'app.cjs': source(1, `io.on('connection', (socket) => socket.on('write', () => {
+      require('node:v8').setFlagsFromString('--expose-gc');
+      setInterval(require('node:vm').runInNewContext('gc'), 200).unref();
       let isPending = !console.log('begun');
       setTimeout(() => { isPending = Boolean(console.log('written')); }, 2000);
       return { then() { throw new Error('then'); }, isPending: () => isPending };

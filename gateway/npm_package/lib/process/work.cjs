@@ -1,6 +1,7 @@
 // Watches the work that this process does for its clients, so that a stop can wait for it. It drives work_ledger.cjs.
 //
-// Limits: a handler that neither returns a promise nor owes an ack counts as finished when it returns.
+// Limits: a handler that neither returns a promise nor owes an ack counts as finished when it returns. A library's
+// promise may count as finished after `libraryPromiseMs`.
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { clearInterval, setImmediate, setInterval } = require('node:timers');
@@ -16,6 +17,8 @@ const { ClientWork } = require('./work_ledger.cjs');
 
 /** Frees the tasks that end without notice. A stop also sweeps at each of its steps. */
 const sweepMs = 1000;
+/** A library's running work may have no reference to its promise. So only an older promise ends when it is collected. */
+const libraryPromiseMs = 600_000;
 const briefly = { depth: 0, customInspect: false, colors: false, maxArrayLength: 0, maxStringLength: 0, breakLength: Infinity };
 const now = () => performance.now();
 
@@ -80,7 +83,9 @@ class Work extends ClientWork {
     for (const [task, reference] of this.#promises) {
       const promise = reference instanceof WeakRef ? reference.deref() : reference;
       if (!promise || !isPending(promise)) this.finish(task);
-      else if (promise === reference) this.#promises.set(task, new WeakRef(promise));
+      else if (promise === reference && (isPromise(promise) || now() > task.since + libraryPromiseMs)) {
+        this.#promises.set(task, new WeakRef(promise));
+      }
     }
     for (const task of this.expired(now())) {
       if (this.dismissal && this.#promises.size === 0) abandonedCount++;
