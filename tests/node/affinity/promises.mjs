@@ -265,7 +265,7 @@ export const promises = {
   'an upgrade has its trailers': {
     prepare: ({ on }) => on('upgrade', async (req, socket, head) => {
       await req.toArray();
-      socket.write(`HTTP/1.1 101 OK\r\n\r\n${req.trailers.sum ?? /Sum: (\d)/.exec(head)?.[1]}`);
+      socket.resume().end(`HTTP/1.1 101 OK\r\n\r\n${req.trailers.sum ?? /Sum: (\d)/.exec(head)?.[1]}`);
     }),
     client: (client) => client.send('POST', [...upgrade, 'Transfer-Encoding: chunked'], '4\r\nbody\r\n0\r\nSum: 7\r\n\r\n')
       .reads(/101 OK\r\n\r\n7$/),
