@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25...4.4)
-project(gossamer VERSION 0.8.0 LANGUAGES CXX DESCRIPTION "A Socket.IO server and cluster on actors")
+project(gossamer VERSION 0.9.0 LANGUAGES CXX DESCRIPTION "A Socket.IO server and cluster on actors")
 
 set(CMAKE_CXX_STANDARD 23)  # The public headers ask only for C++20, in which released programs are written.
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,6 +1,6 @@
 name: Release
 
-# A tag such as v0.8.0 publishes a release. A manual run only builds and tests it.
+# A tag such as v0.9.0 publishes a release. A manual run only builds and tests it.
 on:
   push:
     tags: ['v[0-9]*']

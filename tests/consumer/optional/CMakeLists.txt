@@ -12,7 +12,7 @@ if(NOT gossamer_FOUND)
   message(FATAL_ERROR "gossamer was not found: ${gossamer_NOT_FOUND_MESSAGE}")
 endif()
 # The installed package answers a request for each later release too. ../versions.cmake has the requests that must fail.
-foreach(release 0.2 0.3 0.4 0.5 0.6 0.7 0.8)
+foreach(release 0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9)
   find_package(gossamer ${release} QUIET REQUIRED)
 endforeach()
 # Programs decide about their own compile definitions.
