@@ -114,9 +114,6 @@ if [[ $with_tests == yes ]]; then
     shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps \
     python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt \
     python3-cryptography ruby ruby-msgpack ruby-redis datefudge ${chromium:+"$chromium"}
-  # The roll tests build earlier releases, which need these.
-  need libcjose-dev libjansson-dev libspdlog-dev
-  boost_packages+=("libboost-url$boost-dev")
   [[ -n $chromium ]] || has chromium || say "note: this system has Chromium only as a snap; the browser test needs a 'chromium' command"
 fi
 

@@ -34,7 +34,7 @@ if [[ ! -x $program || $(ldd "$program" 2>&1) == *"not found"* ]]; then
   git -C "$root" archive "$commit" | tar -x -C "$work"
   # The preset has no tests, so the server of the entity suites is added by itself.
   documents=tests/cluster/documents
-  if [[ -d $work/$documents ]]; then echo "add_subdirectory($documents)" >> "$work/CMakeLists.txt"; fi
+  echo "add_subdirectory($documents)" >> "$work/CMakeLists.txt"
   cmake -S "$work" --preset release -DCMAKE_BUILD_TYPE=Release -DGOSSAMER_BENCH=OFF >&2
   built=(examples/conformance/conformance gateway/gossamer)
   # That target exists only with SQLiteCpp.
@@ -42,9 +42,7 @@ if [[ ! -x $program || $(ldd "$program" 2>&1) == *"not found"* ]]; then
     built+=("$documents/documents")
   fi
   cmake --build "$work/build/release" --target "${built[@]##*/}" --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" >&2
-  # Since release 0.5, the program's target also builds the addon that a Node application needs beside it.
-  addon=gateway/gossamer-descriptors.node
-  if [[ -f $work/build/release/$addon ]]; then built=("$addon" "${built[@]}"); fi
-  for file in "${built[@]}"; do mv "$work/build/release/$file" "${program%/*}/"; done
+  # The program's target also builds the addon that a Node application needs beside it.
+  for file in gateway/gossamer-descriptors.node "${built[@]}"; do mv "$work/build/release/$file" "${program%/*}/"; done
 fi
 echo "$program"

@@ -1,9 +1,8 @@
-// A cluster of a release in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
-// The cases `history_beside_*` turn on room history in a roll.
+// A cluster of the last release in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
 //
-//   [RELEASE=0.3|0.4|0.5|0.6] node roll_backend.mjs [CASE...] [--repeat N]
+//   node roll_backend.mjs [CASE...] [--repeat N]
 //
-// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.7.
+// GOSSAMER_PROGRAM is the new program. roll_release.mjs finds the old one.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,13 +15,12 @@ import { argumentsOf, comeBack, openClient, secrets, sign, variables } from '../
 import { request } from '../compat/requests.mjs';
 import { mergeBehindBalancer } from './lib/balanced_seed.mjs';
 import { assertDelivery } from './lib/checker.mjs';
-import { Fleet, patience_ms, program as newProgram, releasedPrograms, until } from '../lib/launcher.mjs';
+import { Fleet, patience_ms, program as newProgram, until } from '../lib/launcher.mjs';
 import { Loops } from './lib/loops.mjs';
 import { runCases } from '../lib/stage.mjs';
-import { programOf } from './roll_releases.mjs';
+import { releasedProgram } from './roll_release.mjs';
 
-const release = process.env.RELEASE ?? '0.7';
-const oldProgram = programOf(release, 'gossamer');
+const oldProgram = releasedProgram('gossamer');
 const room = 'team:7';
 const users = Array.from({ length: 12 }, (_, i) => `user ${i}`).sort();
 const transports = [['websocket'], ['polling', 'websocket'], ['polling']];
@@ -275,7 +273,6 @@ async function underSupervisor(stage) {
     fs.renameSync(`${installed}.new`, installed);
   };
   install(oldProgram);
-  releasedPrograms.add(installed);
   const fleet = stage.own(await Fleet.start(3, [`--control-dir=${stage.folder}`], [], env, installed));
 
   const residents = await new Residents().start(stage, () => [fleet], calls);
@@ -378,8 +375,8 @@ async function leaveNode(client) {
   await until(() => !client.connected, `the disconnect of ${client.user}`);
 }
 
-/** Two nodes of `program` without history are replaced by nodes that have it. `refusal` is their answer to its routes. */
-const historyBeside = (program, refusal) => async (stage) => {
+/** Two old nodes without history are replaced by new nodes that have it. */
+async function historyBeside(stage) {
   const common = { join_rooms: 'chat:*', connection_state_recovery: true, drain_time: 500 };
   const add = async (chosen, options) => {
     stage.program = chosen;
@@ -388,7 +385,7 @@ const historyBeside = (program, refusal) => async (stage) => {
     return node;
   };
   const addHolder = () => add(newProgram, { history_rooms: 'chat:*' });
-  const others = [await add(program), await add(program)];
+  const others = [await add(oldProgram), await add(oldProgram)];
   const holders = [await addHolder(), await addHolder()];
   await holdAll(holders, 2);
 
@@ -396,7 +393,7 @@ const historyBeside = (program, refusal) => async (stage) => {
   await logs.publishAt(holders);
   for (const [route, body] of [['publish', { event: 'entry' }], ['history', { last: 1 }], ['forget', {}]]) {
     const answer = await request(others[0], route, { room: chat, ...body }, { authorization: `Bearer ${secrets.api}` });
-    assert.deepEqual([answer.status, answer.json.error?.code], refusal, route);
+    assert.deepEqual([answer.status, answer.json.error?.code], [400, 'no_history'], route);
   }
   const { clients: [outsider, reader, mover, bystander] } = await visit(stage, [others[0], holders[1], holders[0], holders[0]]);
   assert.deepEqual(await joinChat(outsider, { last: 10 }), { ok: true });
@@ -411,7 +408,7 @@ const historyBeside = (program, refusal) => async (stage) => {
 
   await Promise.all([mover, bystander].map(leaveNode));
   assert.equal(await comeBack(others[0], bystander), true, 'the recovery of a session that reads no history');
-  assert.equal(await comeBack(others[0], mover), program !== oldProgram, 'the recovery of a reader');
+  assert.equal(await comeBack(others[0], mover), true, 'the recovery of a reader');
 
   // Had a copy gone to one of the others, the crash or the stop would lose rooms.
   await holders.shift().stop('SIGKILL');
@@ -439,9 +436,9 @@ const historyBeside = (program, refusal) => async (stage) => {
   for (const node of holders) await logs.checkAt(node);
   for (const client of [reader, mover]) await logs.checkReader(client);
   await logs.checkReader(outsider, first); // It has brought the room along from a node without history.
-};
+}
 
-/** Each message of the old chat must enter the history of the new nodes once, although the chat of 0.3 has no room history. */
+/** Each message of the chat must reach the clients and the history of old and new nodes once. */
 async function chatBeside(stage) {
   const said = [];
   const ask = (client, ...event) => client.timeout(patience_ms).emitWithAck(...event);
@@ -577,19 +574,6 @@ const barsBeside = ({ hasStore }) => async (stage) => {
   }
 };
 
-const casesSince05 = {
-  history_and_revocations: stateBeside,
-  barred_rooms: barsBeside({ hasStore: false }),
-  barred_rooms_and_store: barsBeside({ hasStore: true }),
-};
-const casesOfRelease = {
-  '0.3': { history_beside_release: historyBeside(oldProgram, [404, 'not_found']) },
-  '0.4': { history_beside_unset: historyBeside(newProgram, [400, 'no_history']), history_and_revocations: stateBeside },
-  '0.5': casesSince05,
-  '0.6': casesSince05,
-  '0.7': casesSince05,
-};
-
 await runCases(oldProgram, {
   stop_first: nodeByNode([0, 1, 2], false),
   start_first: nodeByNode([2, 1, 0], true),
@@ -597,5 +581,8 @@ await runCases(oldProgram, {
   idempotency_keys: keysBeside,
   history_of_chat: chatBeside,
   balanced_seed: (stage) => mergeBehindBalancer(stage, newProgram, variables()),
-  ...casesOfRelease[release],
+  history_turned_on: historyBeside,
+  history_and_revocations: stateBeside,
+  barred_rooms: barsBeside({ hasStore: false }),
+  barred_rooms_and_store: barsBeside({ hasStore: true }),
 }, {});

@@ -1,14 +1,12 @@
-// Three hosts with two nodes of a release each are rolled to this version under traffic. Then a host dies.
+// Three hosts with two nodes of the last release each are rolled to this version under traffic. Then a host dies.
 //
-//   [RELEASE=0.4|0.5|0.6] node roll_copies.mjs [CASE...] [--small] [--repeat N] [--jobs N]
+//   node roll_copies.mjs [CASE...] [--small] [--repeat N] [--jobs N]
 //
-// The new programs are those of copies.mjs, and roll_releases.mjs finds the old ones, by default those of 0.7.
+// The new programs are those of copies.mjs, and roll_release.mjs finds the old ones.
 import assert from 'node:assert/strict';
 import { runOnHosts, threeHosts, totalReaches } from './lib/hosts.mjs';
 import { Documents, Rooms, errorsOf } from './lib/ledger.mjs';
-import { programOf } from './roll_releases.mjs';
-
-const release = process.env.RELEASE ?? '0.7';
+import { releasedProgram } from './roll_release.mjs';
 
 /** With `grows`, the new nodes of a host start beside the old ones, which then stop together, as under a supervisor. */
 const roll = (oldProgram, { grows }) => async (hosts) => {
@@ -26,8 +24,6 @@ const roll = (oldProgram, { grows }) => async (hosts) => {
   while (old.length > 0) {
     const leaving = old.splice(0, grows ? 2 : 1);
     const staying = hosts.living.filter((node) => !leaving.includes(node));
-    // Release 0.4 ignores hosts, and its placement holds while one of its nodes remains.
-    if (release === '0.4' && old.length === 0) await totalReaches(staying, confined, (count) => count > 0);
     const writers = ledger.keepWriting([staying[0], staying.at(-1)]);
     if (grows) {
       for (const { name } of leaving) await hosts.add(`${name[0]}${Number(name[1]) + 2}`);
@@ -45,7 +41,7 @@ const roll = (oldProgram, { grows }) => async (hosts) => {
   return `${await hosts.survive(ledger, hosts.living.slice(0, 2))}; idle: ${await hosts.checkWhole(idle)}`;
 };
 
-const [oldGossamer, oldDocuments] = ['gossamer', 'documents'].map((name) => programOf(release, name));
+const [oldGossamer, oldDocuments] = ['gossamer', 'documents'].map(releasedProgram);
 
 await runOnHosts({
   history_stop_first: [Rooms, roll(oldGossamer, { grows: false })],

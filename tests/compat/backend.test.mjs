@@ -1,4 +1,4 @@
-// Backend mode as the releases have it, against GOSSAMER_PROGRAM: their conversations, stored files and metrics.
+// Backend mode against GOSSAMER_PROGRAM: the conversations and metrics of the last release, and the stored files of all releases.
 // README.md describes the steps of a conversation.
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
@@ -8,12 +8,14 @@ import { fileURLToPath } from 'node:url';
 import { now, scene, sign, variables } from '../backend/lib.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
 import { get } from '../lib/launcher.mjs';
+import { conversations, metricsOf } from './release.mjs';
 import { request } from './requests.mjs';
 
-const releases = { '0.3': 'be50522', '0.4': '355c749', '0.5': '2d59a98', '0.6': '527b02d' };
-const pathOf = (name, release = '0.3') => fileURLToPath(new URL(`${releases[release]}/${name}`, import.meta.url));
-const read = (name, release) => fs.readFileSync(pathOf(name, release), 'utf8');
-const linesOf = (name, release) => read(name, release).trim().split('\n').map((line) => line.trim());
+/** The folders of the releases that have written the stored files. */
+const [keysFolder, usersFolder, roomsFolder] = ['be50522', '355c749', '2d59a98'];
+const pathOf = (name, folder = keysFolder) => fileURLToPath(new URL(`${folder}/${name}`, import.meta.url));
+const read = (name, folder) => fs.readFileSync(pathOf(name, folder), 'utf8');
+const linesOf = (name) => read(name).trim().split('\n').map((line) => line.trim());
 
 const keyFiles = {
   auth_secret: undefined,
@@ -142,9 +144,8 @@ class Conversation {
   }
 }
 
-const conversationsOf = (release) => Object.entries(JSON.parse(read('backend.json', release))).map((one) => [release, ...one]);
-for (const [release, name, { options, steps }] of Object.keys(releases).flatMap(conversationsOf)) {
-  scene(`${release}: ${name}`, async (stage) => {
+for (const [name, { options, steps }] of Object.entries(conversations)) {
+  scene(name, async (stage) => {
     const conversation = await new Conversation().start(stage, options);
     for (const step of steps) {
       await conversation.take(step).catch((cause) => {
@@ -168,8 +169,8 @@ scene('each key of the key files and of the JWKS is in use', async (stage) => {
 });
 
 scene('the file of revoked users opens whole, and a later save keeps its entries', async (stage) => {
-  const { at, revoked, admitted } = JSON.parse(read('revocations.json', '0.4'));
-  stage.file('revocations', fs.readFileSync(pathOf('revocations', '0.4')));
+  const { at, revoked, admitted } = JSON.parse(read('revocations.json', usersFolder));
+  stage.file('revocations', fs.readFileSync(pathOf('revocations', usersFolder)));
   for (const [added, folder] of ['GOSSAMER_CLUSTER_STATE_DIR', 'STATE_DIRECTORY'].entries()) {
     const node = await stage.node({ ...variables({ ...keyFiles, cluster_join: '' }), [folder]: stage.folder });
     const attempt = async (sub, iat) => stage.attempt(node, { token: await tokenOf({ sub, iat }) });
@@ -185,8 +186,8 @@ scene('the file of revoked users opens whole, and a later save keeps its entries
 });
 
 scene('the file of barred rooms opens whole, and a later save keeps its entries', async (stage) => {
-  const { at, barred, allowed } = JSON.parse(read('room-revocations.json', '0.5'));
-  stage.file('room-revocations', fs.readFileSync(pathOf('room-revocations', '0.5')));
+  const { at, barred, allowed } = JSON.parse(read('room-revocations.json', roomsFolder));
+  stage.file('room-revocations', fs.readFileSync(pathOf('room-revocations', roomsFolder)));
   for (const [added, folder] of ['GOSSAMER_CLUSTER_STATE_DIR', 'STATE_DIRECTORY'].entries()) {
     const node = await stage.node({ ...variables({ ...keyFiles, cluster_join: '' }), [folder]: stage.folder });
     async function givesRoom([sub, room], iat) {
@@ -207,9 +208,9 @@ scene('the file of barred rooms opens whole, and a later save keeps its entries'
   }
 });
 
-async function assertMetrics(node, lines) {
+async function assertMetrics(node, metrics) {
   const { body } = await get(node.port + 1, '/metrics');
-  for (const [name, type, ...labels] of lines.map((line) => line.split(' '))) {
+  for (const [name, type, ...labels] of metrics) {
     assert.ok(body.includes(`# TYPE ${name} ${type}\n`), name);
     const samples = body.split('\n').filter((line) => line.split(/[{ ]/)[0] === name);
     assert.ok(samples.length > 0, name);
@@ -223,10 +224,9 @@ scene('metrics keep their types and labels', async (stage) => {
   await conversation.take({ connect: 'eve', auth: { token: 'forged' }, refused: {} });
   await conversation.take({ client: 'ada', emit: ['order'], ack: [{}] });
   await conversation.take({ post: 'emit', body: { all: true, event: 'x' }, headers: { 'idempotency-key': '1' }, answer: {} });
-  const releasesWithList = Object.keys(releases).filter((release) => fs.existsSync(pathOf('backend_metrics.txt', release)));
-  await assertMetrics(conversation.node, releasesWithList.flatMap((release) => linesOf('backend_metrics.txt', release)));
+  await assertMetrics(conversation.node, metricsOf('backend'));
 });
 
 scene('the metrics of a store keep their types and labels', async (stage) => {
-  await assertMetrics(await stage.start({ store: `sqlite:${stage.folder}/store.db` }), linesOf('store_metrics.txt', '0.5'));
+  await assertMetrics(await stage.start({ store: `sqlite:${stage.folder}/store.db` }), metricsOf('store'));
 });

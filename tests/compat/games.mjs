@@ -1,4 +1,4 @@
-// The Node applications of releases 0.6 and 0.7 on several workers, with the npm package of this tree and GOSSAMER_PROGRAM.
+// The Node applications of the release that use affinity, on several workers, with the npm package of this tree and GOSSAMER_PROGRAM.
 //
 //   node games.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
@@ -8,9 +8,8 @@ import { freePorts } from '../clients/lib/ports.mjs';
 import { Process, get, program, runToExit, sumIn } from '../lib/launcher.mjs';
 import { runCases, secret } from '../lib/stage.mjs';
 import { endless_ms, patience_ms, waitFor } from '../lib/wait.mjs';
-import {
-  Application, Project, each, fromRoot, holderOf, linesOf, linked, outputOf, preload, spawnNode,
-} from './node_project.mjs';
+import { Application, Project, each, fromRoot, holderOf, linked, outputOf, preload, spawnNode } from './node_project.mjs';
+import { metricsOf } from './release.mjs';
 
 const require = createRequire(fromRoot('tests/node/'));
 const project = new Project();
@@ -175,8 +174,7 @@ async function hostHasMetrics(stage) {
   }
   await waitFor(async () => sumIn((await get(port, '/metrics')).body, 'affinity_keys') === 2, 'the keys of both workers');
   const { body } = await get(port, '/metrics');
-  for (const line of linesOf('527b02d/worker_metrics.txt')) {
-    const [name, type, ...labels] = line.split(' ');
+  for (const [name, type, ...labels] of metricsOf('host')) {
     assert.ok(body.includes(`# TYPE ${name} ${type}\n`), name);
     const sample = body.split('\n').find((candidate) => candidate.startsWith(`${name}{`));
     assert.deepEqual(sample?.match(/\w+(?==")/g).sort(), labels, name);
@@ -262,6 +260,16 @@ async function warningsHaveCodes(stage) {
   assert.equal(await worker.call('codeOfFailure', 'delivered'), 'not_a_job');
 }
 
+async function loadSurvivesCrash(stage) {
+  const application = await start(stage, { GOSSAMER_AFFINITY: undefined, NOTES: stage.folder }, 3, 'notes.cjs');
+  const client = await application.client({ query: { note: 7 } });
+  assert.equal(await client.ask('append', 'one'), 'one');
+  assert.deepEqual(await client.worker.call('keys'), [7]);
+  process.kill(client.worker.pid, 'SIGKILL');
+  await client.connected(2);
+  assert.equal(await client.ask('append', ', two'), 'one, two');
+}
+
 await runCases(program, {
   request_and_connect: requestAndConnectRules,
   event_and_repeat: eventAndRepeatRules,
@@ -275,6 +283,7 @@ await runCases(program, {
   drain: drainWaitsForClients,
   keys_max: keysAreLimitedByUser,
   has: hasFreesKeys,
+  load_and_number_keys: loadSurvivesCrash,
   keep_data: dataFollowsMove,
   warnings: warningsHaveCodes,
   commands: commandsFindKeysAndUsers,

@@ -1,12 +1,10 @@
-// The calls of applications of releases 0.4 to 0.6, with their own client module and later ones, against GOSSAMER_PROGRAM.
+// The calls of an application of the release, with its own client module and with this tree's, against GOSSAMER_PROGRAM.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as current from '../../gateway/client_module/gossamer.mjs';
 import { api, argumentsOf, gate, goAway, now, roomsOf, sharedScene, sign } from '../backend/lib.mjs';
 import { patience_ms, until, within } from '../clients/lib/server.mjs';
-import * as moduleOf05 from './2d59a98/gossamer.mjs';
-import * as moduleOf04 from './355c749/gossamer.mjs';
-import * as moduleOf06 from './527b02d/gossamer.mjs';
+import * as released from './90fb9a1/gossamer.mjs';
 
 const eventNames = ['state', 'load', 'left', 'reset', 'whisper', 'presence', 'warning', 'stopped'];
 const answerOf = (call) => within(patience_ms, call, 'the answer');
@@ -51,7 +49,7 @@ const resuming = (recovers) => async (stage, site) => {
   assert.deepEqual(argumentsOf(socket, 'said'), ['two', 'three']);
 };
 
-const casesOf04 = {
+const casesInMemory = {
   async 'rooms, presence and whispers'(stage, site) {
     const room = 'doc:1';
     const [ada, bob] = ['ada', 'bob'].map((sub) => openPage(stage, site, () => sign({ sub, info: { name: sub } })));
@@ -95,7 +93,7 @@ const casesOf04 = {
   },
 };
 
-const casesOf05 = {
+const casesWithStore = {
   async 'subscriptions have their own replays, edits, resets and ends'(stage, site) {
     const [{ node }, room] = [site, 'chat:subscribed'];
     const { client } = openPage(stage, site, () => sign({ sub: 'subscriber' }));
@@ -150,9 +148,7 @@ const casesOf05 = {
     client.refresh();
     assert.equal((await next('stopped')).code, 'user_changed');
   },
-};
 
-const casesOf06 = {
   async 'a deletion reaches a subscription that resumes, and none that starts with the last entries'(stage, site) {
     const [{ node }, room] = [site, 'chat:deleted'];
     const { client } = openPage(stage, site, () => sign({ sub: 'subscriber' }));
@@ -176,19 +172,15 @@ const options = {
   history_rooms: 'chat:*',
   connection_state_recovery: true,
 };
-const modules = { '0.4': moduleOf04, '0.5': moduleOf05, '0.6': moduleOf06, 'this tree': current };
-for (const [release, module] of Object.entries(modules)) {
+const optionsWithStore = ({ folder }) => ({ ...options, auth_anonymous: true, store: `sqlite:${folder}/store.db` });
+for (const [origin, module] of [['the release', released], ['this tree', current]]) {
   const site = (optionsOf) => async (stage) => ({ ...module, node: await stage.start(optionsOf(stage)) });
-  sharedScene(`the calls of 0.4 with the module of ${release}`, site(() => options), casesOf04);
-  if (module === moduleOf04) continue;
-  const optionsOf05 = ({ folder }) => ({ ...options, auth_anonymous: true, store: `sqlite:${folder}/store.db` });
-  sharedScene(`the calls of 0.5 with the module of ${release}`, site(optionsOf05), casesOf05);
-  if (module === moduleOf05) continue;
-  sharedScene(`the calls of 0.6 with the module of ${release}`, site(optionsOf05), casesOf06);
+  sharedScene(`the module of ${origin}`, site(() => options), casesInMemory);
+  sharedScene(`the module of ${origin}, with a store and guests`, site(optionsWithStore), casesWithStore);
 }
 
 it('the module keeps its exports', () => {
-  for (const [name, value] of Object.entries({ ...moduleOf04, ...moduleOf05, ...moduleOf06 })) {
+  for (const [name, value] of Object.entries(released)) {
     assert.equal(typeof current[name], typeof value, name);
   }
 });

@@ -1,4 +1,4 @@
-// A project with the Node applications of the releases, in which a suite installs the npm packages of a release or of this tree.
+// A project with the Node applications of the release, in which a suite installs the npm packages of the release or of this tree.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -13,10 +13,10 @@ import { within } from '../clients/lib/poll.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { Process, isAlive, runToExit, sumIn, temporaryFolder } from '../lib/launcher.mjs';
 import { patience_ms, waitFor } from '../lib/wait.mjs';
+import { frozen } from './release.mjs';
 
 export const fromRoot = (name) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
-export const releasedPackages = JSON.parse(fs.readFileSync(fromRoot('tests/compat/2d59a98/packages.json'), 'utf8'));
-export const linesOf = (name) => fs.readFileSync(fromRoot(`tests/compat/${name}`), 'utf8').trim().split('\n');
+export const releasedPackages = JSON.parse(fs.readFileSync(frozen('packages.json'), 'utf8'));
 export const preload = ['-r', 'socket.io-gossamer/register'];
 export const each = (list, action) => Promise.all(list.map(action));
 export const idsOf = (sockets) => sockets.map(({ id }) => id).sort();
@@ -40,13 +40,7 @@ export class Project {
 
   constructor() {
     fs.symlinkSync(fromRoot('tests/node/node_modules'), `${this.#outer}/node_modules`);
-    const filter = (_, target) => {
-      assert.ok(!fs.statSync(target, { throwIfNoEntry: false })?.isFile(), `two releases have the file ${target}`);
-      return true;
-    };
-    for (const commit of ['2d59a98', '527b02d', '9f0c881']) {
-      fs.cpSync(fromRoot(`tests/compat/${commit}/node`), this.folder, { recursive: true, filter });
-    }
+    fs.cpSync(frozen('node'), this.folder, { recursive: true });
     fs.writeFileSync(`${this.folder}/package.json`, '{}');
   }
 
@@ -87,7 +81,7 @@ class Worker {
     this.pid = pid;
   }
 
-  /** Runs a command of 2d59a98/node/app.cjs, 527b02d/node/games.cjs or 9f0c881/node/lobby.cjs, and returns its result. */
+  /** Runs one of the `commands` of the application, and returns its result. */
   async call(...command) {
     const options = { socketPath: this.socketPath, method: 'POST', agent: false, signal: AbortSignal.timeout(2 * patience_ms) };
     const [response] = await once(http.request(options).end(JSON.stringify(command)), 'response');

@@ -1,4 +1,4 @@
-// The Node application of release 0.5 and all typed programs, with the npm packages of this tree and GOSSAMER_PROGRAM.
+// The Node application app.cjs and the typed programs of the release, with the npm packages of this tree and GOSSAMER_PROGRAM.
 //
 //   node packages.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
@@ -10,8 +10,9 @@ import { get, program, runToExit, sumIn } from '../lib/launcher.mjs';
 import { runCases } from '../lib/stage.mjs';
 import { patience_ms, waitFor } from '../lib/wait.mjs';
 import {
-  Application, Project, assertOneServer, each, fromRoot, linesOf, linked, outputOf, preload, releasedPackages,
+  Application, Project, assertOneServer, each, fromRoot, linked, outputOf, preload, releasedPackages,
 } from './node_project.mjs';
+import { listed } from './release.mjs';
 
 const project = new Project();
 const library = project.pack(fromRoot('gateway/npm_package'));
@@ -50,7 +51,7 @@ async function exportsStay() {
 async function codesStay() {
   const folder = `${project.folder}/node_modules/socket.io-gossamer`;
   const sources = outputOf(['find', folder, '-name', '*.cjs']).split('\n').map((file) => fs.readFileSync(file, 'utf8')).join('');
-  assert.deepEqual(linesOf('9f0c881/codes.txt').filter((code) => !sources.includes(`'${code}'`)), []);
+  assert.deepEqual(listed('codes.txt').flat().filter((code) => !sources.includes(`'${code}'`)), []);
 }
 
 async function typesCompile() {
@@ -60,8 +61,8 @@ async function typesCompile() {
     '--module', module, ...names.map((name) => `${project.folder}/${name}`),
   ]);
   fs.copyFileSync(`${project.folder}/server_types.ts`, `${project.folder}/server_types.mts`);
-  const serverPrograms = ['server_types.ts', 'games_types.ts', 'lobby_types.ts'];
-  compile('node16', ...serverPrograms, 'server_types.mts', 'client_types.mts', 'page_types.mts');
+  const serverPrograms = ['server_types.ts', 'games_types.ts'];
+  compile('node16', ...serverPrograms, 'server_types.mts', 'client_types.mts');
   compile('commonjs', ...serverPrograms);
 }
 

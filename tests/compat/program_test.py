@@ -1,4 +1,4 @@
-"""The flags, options, routes, metrics and files of each release, with the program of this tree."""
+"""The flags, routes, metrics and headers of the last release, and the files of all releases, with the program of this tree."""
 
 import json
 import re
@@ -7,6 +7,7 @@ import socket
 import subprocess
 import tomllib
 import unittest
+from functools import partial
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
@@ -15,21 +16,16 @@ from program import PATIENCE_S, POLLING, Case, Running, open_session, run, wait_
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-RELEASES = ("0668357", "994e7de", "be50522", "355c749", "2d59a98", "527b02d", "9f0c881")
+RELEASE = HERE / "90fb9a1"
+REMOVED = frozenset(json.loads((HERE / "upgrade.json").read_text())["removed"])
 VERSION = re.search(r"project\(gossamer VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+NPM_COMMANDS = (["run"], ["reload"])  # run.mjs checks their flags.
 ONLY_AFTER_EVENTS = {"gossamer_slow_handlers_total"}  # metrics without a sample on an idle node
 
 
-def versions_of(file):
-    """The releases' files of this name. A release has none if it would equal an earlier one."""
-    paths = [HERE / release / file for release in RELEASES if (HERE / release / file).exists()]
-    assert paths, file
-    return paths
-
-
 def listed(file):
-    """The words of each line of this file, of all releases."""
-    return [line.split() for path in versions_of(file) for line in path.read_text().splitlines()]
+    """The words of each line of a list, except for the lines that name something which the upgrade removes."""
+    return [words for words in map(str.split, (RELEASE / file).read_text().splitlines()) if REMOVED.isdisjoint(words)]
 
 
 def text_of(value):
@@ -46,20 +42,24 @@ def in_current_names(options):
 
 
 class Settings(Case):
-    def effective(self, *arguments, **variables):
+    def effective(self, *arguments, removed_count=0, **variables):
+        """The options that the program prints. Its only complaint may be one line about so many removed options."""
         done = run("--print-config", *arguments, **variables)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
-        # A secret that is given is printed as this text, even if it is empty or a list.
-        printed = tomllib.loads(done.stdout.replace("(secret)", ""))
-        return printed | {"hook_static_headers": printed["hook_static_headers"] or []}
+        self.assertEqual(done.returncode, 0, done.stderr)
+        names = ", ".join([r"\S+ \([^)]+\)"] * removed_count)
+        self.assertRegex(done.stderr, rf"\A.* no effect: {names}\n\Z" if removed_count else r"\A\Z")
+        return tomllib.loads(done.stdout)
 
     def test_options_work_in_files_flags_and_variables(self):
-        for file in versions_of("options.toml"):
+        files = sorted(HERE.glob("*/options.toml"))
+        self.assertIn(RELEASE / "options.toml", files)
+        for file in files:
             options = tomllib.loads(file.read_text())
             flags = [f"--{name.replace('_', '-')}={text_of(value)}" for name, value in options.items()]
             variables = {f"GOSSAMER_{name.upper()}": text_of(value) for name, value in options.items()}
-            wanted = in_current_names(options)
-            for got in (self.effective("--config", file), self.effective(*flags), self.effective(**variables)):
+            wanted = {name: value for name, value in in_current_names(options).items() if name not in REMOVED}
+            effective = partial(self.effective, removed_count=len(REMOVED & in_current_names(options).keys()))
+            for got in (effective("--config", file), effective(*flags), effective(**variables)):
                 self.assertEqual({name: got.get(name) for name in wanted}, wanted, file)
 
     def test_cookie_is_a_flag_or_a_name(self):
@@ -90,7 +90,7 @@ class Settings(Case):
         self.assertIn("both.toml:1: recovery_bytes_max is another name of", self.refused("--config", both))
 
     def test_commands_have_their_flags(self):
-        flags = [(tuple(command), flag) for *command, flag in listed("flags.txt")]
+        flags = [(tuple(command), flag) for *command, flag in listed("flags.txt") if command not in NPM_COMMANDS]
         helps = {command: run(*command, "--help").stdout for command in dict(flags)}
         for command, flag in flags:
             self.assertRegex(helps[command], rf"(?m)^  (\S+,)?{flag}[\s,]")
@@ -142,7 +142,7 @@ class Nodes(Case):
         with get(f"http://127.0.0.1:{bridged}/metrics", timeout=PATIENCE_S) as response:
             text = response.read().decode()
         types = dict(re.findall(r"(?m)^# TYPE (\w+) (\w+)", text))
-        for name, kind, *labels in listed("metrics.txt"):
+        for name, kind, *labels in (words for server, *words in listed("metrics.txt") if server == "node"):
             self.assertEqual(types.get(name), kind, name)
             samples = re.findall(rf"(?m)^{name}(?:_count)?[{{ ].*", text)
             self.assertTrue(samples or name in ONLY_AFTER_EVENTS, name)

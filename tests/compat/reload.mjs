@@ -1,8 +1,8 @@
-// The workers of a Node application are replaced under traffic, from the npm packages of a release to those of this tree.
+// The workers of a Node application are replaced under traffic, from the npm packages of the last release to those of this tree.
 //
-//   [RELEASE=0.5|0.6] node reload.mjs [CASE...] [--repeat N]
+//   node reload.mjs [CASE...] [--repeat N]
 //
-// GOSSAMER_PROGRAM is the new program. ../cluster/roll_releases.mjs finds the old one, and the old package comes from git.
+// GOSSAMER_PROGRAM is the new program. ../cluster/roll_release.mjs finds the old one, and the old package comes from git.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -11,13 +11,13 @@ import { freePorts } from '../clients/lib/ports.mjs';
 import { Process, isAlive, program as newProgram, runToExit, temporaryFolder } from '../lib/launcher.mjs';
 import { runCases, secret } from '../lib/stage.mjs';
 import { patience_ms, waitFor } from '../lib/wait.mjs';
-import { commitOf, programOf } from '../cluster/roll_releases.mjs';
+import { releasedProgram } from '../cluster/roll_release.mjs';
 import {
   Application, Project, assertOneServer, each, fromRoot, holderOf, linked, outputOf, preload, spawnNode,
 } from './node_project.mjs';
+import { commit } from './release.mjs';
 
-const release = process.env.RELEASE ?? '0.7';
-const packageFolder = release === '0.5' ? 'gateway/node' : 'gateway/npm_package';
+const packageFolder = 'gateway/npm_package';
 const workerCount = 3;
 const movePause_ms = 50; // This only limits the players' traffic.
 
@@ -25,17 +25,17 @@ const movePause_ms = 50; // This only limits the players' traffic.
 function extractPackage() {
   const folder = temporaryFolder();
   const archive = `${folder}/package.tar`;
-  const { status, stderr } = runToExit(['git', '-C', fromRoot(''), 'archive', '-o', archive, commitOf(release), packageFolder]);
+  const { status, stderr } = runToExit(['git', '-C', fromRoot(''), 'archive', '-o', archive, commit, packageFolder]);
   if (status !== 0) {
-    console.log(`this needs a git clone with release ${release}: ${stderr}`);
+    console.log(`this needs a git clone with the commit ${commit}: ${stderr}`);
     process.exit(77);
   }
   outputOf(['tar', '-xf', archive, '-C', folder]);
   return `${folder}/${packageFolder}`;
 }
 
-const oldPackages = { source: extractPackage(), program: programOf(release, 'gossamer') };
-const newPackages = { source: fromRoot('gateway/npm_package'), program: newProgram };
+const oldPackages = { source: extractPackage(), program: releasedProgram('gossamer') };
+const newPackages = { source: fromRoot(packageFolder), program: newProgram };
 
 /** Installs over the files of the running workers, as `npm install` does on a host. Returns a check for the later workers. */
 function install(project, { source, program }) {
@@ -317,24 +317,16 @@ const reloadGames = (startWorkers, { isConfigured = false, stride = 1 } = {}) =>
   return `${keys.length} keys, ${players.length} players, ${counts.reduce((sum, count) => sum + count)} moves`;
 };
 
-const casesOfAffinity = {
-  keys_primary: reloadGames(underPrimary),
-  keys_cluster_listen: reloadGames(underPrimary, { isConfigured: true }),
-  keys_pm2: reloadGames(underPm2, { stride: workerCount }),
-};
-
-const casesOfRun = {
-  run_one_host: reload(underRun, { stride: workerCount }),
-  run_cluster_listen: reload(underRun, { isConfigured: true, stride: workerCount }),
-  keys_run: reloadGames(underRun, { stride: workerCount }),
-};
-
 await runCases(newProgram, {
   primary_one_host: reload(underPrimary),
   primary_cluster_listen: reload(underPrimary, { isConfigured: true }),
   pm2_one_host: reload(underPm2),
   pm2_cluster_listen: reload(underPm2, { isConfigured: true }),
   pm2_all_at_once: reload(underPm2, { stride: workerCount }),
-  ...release !== '0.5' && casesOfAffinity,
-  ...!['0.5', '0.6'].includes(release) && casesOfRun,
+  run_one_host: reload(underRun, { stride: workerCount }),
+  run_cluster_listen: reload(underRun, { isConfigured: true, stride: workerCount }),
+  keys_primary: reloadGames(underPrimary),
+  keys_cluster_listen: reloadGames(underPrimary, { isConfigured: true }),
+  keys_pm2: reloadGames(underPm2, { stride: workerCount }),
+  keys_run: reloadGames(underRun, { stride: workerCount }),
 }, {});

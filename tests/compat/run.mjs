@@ -1,4 +1,4 @@
-// The commands `run` and `reload` as release 0.7 has them, with the npm package of this tree and GOSSAMER_PROGRAM.
+// The commands `run` and `reload` as the release has them, with the npm package of this tree and GOSSAMER_PROGRAM.
 //
 //   node run.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
@@ -6,7 +6,8 @@ import fs from 'node:fs';
 import { isAlive, program, temporaryFolder } from '../lib/launcher.mjs';
 import { runCases } from '../lib/stage.mjs';
 import { waitFor } from '../lib/wait.mjs';
-import { Application, Project, assertOneServer, each, fromRoot, linesOf, linked } from './node_project.mjs';
+import { Application, Project, assertOneServer, each, fromRoot, linked } from './node_project.mjs';
+import { listed } from './release.mjs';
 
 const project = new Project();
 project.install(project.pack(fromRoot('gateway/npm_package')));
@@ -59,7 +60,7 @@ async function refusalOf(application, args, options) {
 
 async function helpHasFlags(stage) {
   const application = await Application.prepare(stage);
-  for (const [name, flag] of linesOf('9f0c881/run_flags.txt').map((line) => line.split(' '))) {
+  for (const [name, flag] of listed('flags.txt').filter(([command]) => ['run', 'reload'].includes(command))) {
     for (const helpFlag of ['--help', '-h']) {
       const { code, stdout } = await application.command(project, [name, helpFlag]);
       assert.deepEqual([code, stdout.includes(`\n  ${flag} `)], [0, true], `${name} ${flag}`);
@@ -192,6 +193,29 @@ async function flagsEndDrains(stage) {
   await ended(olderWorkers);
 }
 
+async function workersReportReadiness(stage) {
+  const application = await Application.prepare(stage);
+  application.run(project, ['--workers=2', '--wait-ready', '--app-instance', '--drain', '8s', 'notes.cjs']);
+  await application.listening(2);
+  await linked(application.workers);
+  const launches = await each(application.workers, (worker) => worker.call('launch'));
+  assert.deepEqual(launches.map(({ slot, instance }) => [slot, instance]).sort(), [['0', '0'], ['1', '1']]);
+  assert.doesNotMatch(application.process.output, servingLine);
+  await each(application.workers, (worker) => worker.call('ready'));
+  assert.equal((await announced(application, 0)).length, 2);
+}
+
+async function reloadStopsFirst(stage) {
+  const options = { args: ['--workers=1', '--stop-first', 'notes.cjs'], folder: project.folder, env: { NOTES: stage.folder } };
+  const { application } = await start(stage, options);
+  const client = await application.client({ query: { note: 7 } });
+  await client.ask('append', 'one');
+  const { workers: [successor] } = await reload(application, []);
+  assert.deepEqual((await successor.call('launch')).earlierWorkers, []);
+  await client.connected(2);
+  assert.equal(await client.ask('append', ', two'), 'one, two');
+}
+
 await runCases(program, {
   help: helpHasFlags,
   mistakes: mistakesExitWithOne,
@@ -208,4 +232,6 @@ await runCases(program, {
   link: reloadFollowsLink,
   drain: gamesDrain,
   force: flagsEndDrains,
+  wait_ready: workersReportReadiness,
+  stop_first: reloadStopsFirst,
 }, {});

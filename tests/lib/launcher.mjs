@@ -2,6 +2,7 @@
 // know each other. A crash prints a line with "crash: " and fails the suite. tests/program/program.py does the same for Python.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import http from 'node:http';
 import os from 'node:os';
@@ -43,7 +44,7 @@ const tryGet = (port, target) => get(port, target).catch(() => ({ status: 0, bod
 /**
  * Waits until each node is ready, sees only these nodes up and none suspect, and has a working link to each other one.
  * A node has an `opsPort`, and a `name` if it is known. The metrics may be a second old, so the names tell a new member from one
- * that has just left. It works from release 0.3 on.
+ * that has just left.
  */
 export async function formed(nodes) {
   const count = nodes.length;
@@ -69,12 +70,12 @@ export async function formed(nodes) {
 
 export const timeout_factor = 'GOSSAMER_INTERNAL_TIMEOUT_FACTOR';
 
-/** The paths of programs of earlier releases. They do not get the timeout factor, because they warn about unknown variables. */
-export const releasedPrograms = new Set();
+let statesFolder;
 
-/** The environment of this process without options of gossamer, plus `changes`. */
+/** The environment of this process without options of gossamer, and with a state folder of its own, plus `changes`. */
 export const environment = (changes) => ({
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => name === timeout_factor || !name.startsWith('GOSSAMER_'))),
+  XDG_STATE_HOME: path.join(statesFolder ??= temporaryFolder(), randomUUID()),
   ...changes,
 });
 
@@ -169,7 +170,6 @@ export class Process {
   /** With `echo`, its standard error is copied to ours. `onLine` gets each line of `output`. The other options are spawn's. */
   constructor([file, ...args], { env, name, opsPort, echo = false, onLine = () => {}, ...options } = {}) {
     const variables = environment({ XDG_RUNTIME_DIR: runtimeFolder ??= temporaryFolder(), ...env });
-    if (releasedPrograms.has(file)) delete variables[timeout_factor];
     const child = spawn(file, args, { ...options, env: variables, stdio: ['ignore', 'pipe', 'pipe'] });
     Object.assign(this, { child, name, opsPort, pid: child.pid, label: name ?? file });
     running.add(this);

@@ -20,9 +20,6 @@ DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
   g++ cmake ninja-build pkgconf ccache mold git python3 openssl libmsgpack-cxx-dev "${@:2}" > /dev/null
 dpkg-query -W g++ cmake libmsgpack-cxx-dev "${@:2}"
 
-# These released programs rely on what our headers include from the libraries.
-public=(*/include */*/include)
-g++ -std=c++20 -fsyntax-only "${public[@]/#/-I}" tests/compat/0668357/{server,actors}_header.cpp
 deploy/quickstart.sh --build-only
 for name in config commands run; do
   GOSSAMER_PROGRAM=$PWD/build/quickstart/gateway/gossamer python3 -B "tests/program/${name}_test.py"

@@ -17,6 +17,10 @@ for argument in "$@"; do
 done
 budget=${BUDGET_SECONDS:-0}
 unset BUDGET_SECONDS
+# A backend node saves its revocations in the user's state folder, which must not be the real one.
+XDG_STATE_HOME=$(mktemp -d)
+export XDG_STATE_HOME
+trap 'rm -rf "$XDG_STATE_HOME"' EXIT
 status=0
 for ((runs = 0; runs == 0 || (status == 0 && SECONDS + SECONDS / runs < budget); runs++)); do
   seed=$((${FIRST_SEED:-1} + runs))

@@ -9,7 +9,7 @@ from pathlib import Path
 CODE = ("runtime", "actors", "gateway")  # what is installed; examples and tests are users of it
 # Copies of released programs and files; no check sees them.
 FROZEN = tuple(f"tests/compat/{commit}/"
-               for commit in ("0668357", "994e7de", "be50522", "355c749", "2d59a98", "527b02d", "9f0c881"))
+               for commit in ("0668357", "994e7de", "be50522", "355c749", "2d59a98", "527b02d", "9f0c881", "90fb9a1"))
 EXEMPT = "tests/tidy/exempt.txt"
 SOURCES = (".cpp", ".hpp", ".h", ".js", ".mjs", ".cjs", ".py", ".sh")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.MULTILINE)

@@ -1,4 +1,4 @@
-// An application with the rules and calls that release 0.7 adds. It has no `save`, so its games drain.
+// An application with the rules `has` and `keepData`, which listens to warnings. It has no `save`, so its games drain.
 // It listens on PORT, and takes commands on the Unix socket CONTROL_FOLDER/PID.
 'use strict';
 const cluster = require('node:cluster');

@@ -15,7 +15,6 @@ BOOST_DESCRIBE_STRUCT(wanted, (), (symbol))
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(wanted)
 
 constexpr gossamer::event<wanted, int> quote{"quote"};
-static_assert(std::is_same_v<decltype(quote)::argument_type, wanted>);
 
 TEST(NamedCalls, AskAnActor) {
   gossamer::testing::server io;

@@ -1,6 +1,8 @@
-// This uses every type that release 0.6 adds to socket.io-gossamer, and must compile.
+// This uses the types of socket.io-gossamer for affinity, users, jobs and Redis, and must compile.
 import { Server, type Socket } from 'socket.io';
-import { attach, type AffinityRules, type Gap, type Gossamer, type HandoverResult, type Key, type Options } from 'socket.io-gossamer';
+import {
+  attach, type AffinityRules, type Gossamer, type HandoverResult, type Key, type NumberOptions, type Options,
+} from 'socket.io-gossamer';
 
 declare function use<Value>(value: Value): void;
 
@@ -19,7 +21,8 @@ const rules: AffinityRules = {
 };
 use<AffinityRules>({ event(this: Socket, name: string, code: number) { return this.id + name + code; } });
 use<Options[]>([{}, { affinity: {} }, { affinity: 'query:game' }, { redisKey: 'games' }]);
-use<Gap['cause']>('redis');
+use<AffinityRules[]>([{ keepData: true, has: (key) => games.has(key) }, { has: async (key) => games.has(key) }]);
+use<AffinityRules>({ load: async (key, signal) => signal.aborted || games.delete(key) });
 
 const io = new Server();
 const gossamer: Gossamer = attach(io, { affinity: rules, redisKey: 'games' });
@@ -37,5 +40,11 @@ io.on('connection', async (socket) => {
   use<number[]>([handedOver, kept]);
 });
 
+const numbered: NumberOptions = { affinity: { numberKeys: true, has: (key) => key > 0, load: (key) => key.toFixed() } };
+const numbers: Gossamer<number> = attach(io, numbered);
+use<number[]>(numbers.on('keyLost', (key) => key.toFixed()).keys());
+
+// @ts-expect-error `has` returns a boolean.
+use<AffinityRules>({ has: (key: string) => games.get(key) });
 // @ts-expect-error An object is no key. This line also fails if the types have become `any`.
 gossamer.claim({});

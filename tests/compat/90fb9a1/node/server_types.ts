@@ -1,17 +1,20 @@
-// This uses every type of socket.io-gossamer, and must compile.
+// This uses the types of socket.io-gossamer for gaps, members and warnings, and must compile.
 import { Server } from 'socket.io';
-import { attach, type Gap, type Gossamer, type Member } from 'socket.io-gossamer';
+import { attach, type Gap, type Gossamer, type Member, type Warning } from 'socket.io-gossamer';
 
 const gossamer: Gossamer = attach(new Server());
 attach(new Server<{ say(text: string): void }, { said(text: string): void }>());
 
-const causes: Gap['cause'][] = ['partition', 'unreachable', 'overflow', 'blocked_lane', 'refused', 'restart'];
+const causes: Gap['cause'][] = ['partition', 'unreachable', 'overflow', 'blocked_lane', 'refused', 'restart', 'redis'];
 const states: Member['state'][] = ['up', 'suspect', 'down', 'left'];
 
 function onGap({ cause, node, affectsClients }: Gap): [boolean, string, boolean] {
   return [causes.includes(cause), node, affectsClients];
 }
 gossamer.on('gap', onGap).once('gap', onGap).off('gap', onGap).on('gap', (gap) => gap.node.length);
+
+const onWarning = (warning: Warning): [Error, string, string] => [warning, warning.code, warning.message];
+gossamer.on('warning', ({ code }) => code.length).once('warning', onWarning).off('warning', onWarning);
 
 export async function inspect(): Promise<[string, string, boolean][]> {
   const members: Member[] = await gossamer.members();

@@ -43,7 +43,7 @@ if (joined.ok) use<[string?, boolean?, string?]>([joined.position, joined.comple
 else explain(joined.error);
 
 const page: Answer<Page> = await client.history('chat:1', { before: client.position('chat:1'), limit: 50 });
-if (page.ok) use<[boolean, number[]]>([page.complete, page.entries.map((entry: Entry) => entry.time)]);
+if (page.ok) use<[boolean, boolean, number[]]>([page.complete, page.more ?? false, page.entries.map((entry: Entry) => entry.time)]);
 use<Answer[]>([await client.leave('chat:1'), await client.whisper('doc:1', 'cursor', 1, 2), await client.refresh()]);
 use<Presence | undefined>(client.presence('doc:1'));
 
