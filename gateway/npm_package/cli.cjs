@@ -5,6 +5,7 @@ const { spawn } = require('node:child_process');
 const { constants } = require('node:os');
 const { isatty } = require('node:tty');
 const { commandEnvironment, findProgram } = require('./lib/child/program.cjs');
+const { lossCode } = require('./lib/process/exit_code.cjs');
 const { parseReload, parseRun, usages } = require('./lib/run/arguments.cjs');
 const { reload } = require('./lib/run/control.cjs');
 const { isScript, overview, wantsOverview } = require('./lib/run/help.cjs');
@@ -39,11 +40,17 @@ function runProgram(args) {
   program.on('exit', (code, signal) => process.exit(signal ? 128 + constants.signals[signal] : code ?? 1));
 }
 
+/** @param {import('./lib/run/control.cjs').Answer} answer */
+function report({ text, hasCutWork }) {
+  process.stdout.write(`${text}\n`);
+  if (hasCutWork) process.exitCode = lossCode;
+}
+
 /** @type {(name: 'run' | 'reload', args: string[]) => Promise<void>} */
 async function runCommand(name, args) {
   if (args[0] === '--help' || args[0] === '-h') process.stdout.write(`${usages[name]}\n`);
   else if (name === 'run') new Primary(parseRun(args)).start();
-  else process.stdout.write(`${await reload(parseReload(args))}\n`);
+  else report(await reload(parseReload(args)));
 }
 
 const commandLine = process.argv.slice(2);

@@ -182,7 +182,7 @@ class Run(HostsCase):
         os.kill(min(host.workers()), signal.SIGSTOP)
         host.wait_for("it is unready", lambda: host.readiness() == 503)
         host.terminate()
-        self.assertEqual(host.exit_code(120), 1)
+        self.assertEqual(host.exit_code(120), 3)
         self.assertEqual(host.log().count("has hung for"), 1)
 
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { hintsFor, parseReload, parseRun } from '../lib/run/arguments.cjs';
 import { usableCores } from '../lib/run/cores.cjs';
+import { explainCount, workerRange } from '../lib/run/worker_count.cjs';
 
 it('run tells its own flag from those of Node and of the application', () => {
   assert.deepEqual(parseRun('-r a --workers=3 --inspect b.js --workers 4'.split(' ')),
@@ -14,10 +15,19 @@ it('run tells its own flag from those of Node and of the application', () => {
 });
 
 it('run names the settings that it does not obey', () => {
-  const hintsOf = (line, WEB_CONCURRENCY) => hintsFor(parseRun(line.split(' ')), 4, { WEB_CONCURRENCY }).join();
-  assert.match(hintsOf('a.js', '1'), /^WEB_CONCURRENCY .* --workers/);
+  const hintsOf = (line) => hintsFor(parseRun(line.split(' '))).join();
   assert.match(hintsOf('a.js --wait-ready --workers=2'), /^--wait-ready stands behind .*,--workers stands behind/);
-  for (const args of [['a.js', '4'], ['a.js', ''], ['--workers 4 a.js --workers 2', '1']]) assert.equal(hintsOf(...args), '');
+  for (const line of ['a.js', '--workers 4 a.js --workers 2']) assert.equal(hintsOf(line), '');
+  assert.match(explainCount({}, 1, { WEB_CONCURRENCY: '4' }), /WEB_CONCURRENCY is ignored.* --workers/);
+  for (const WEB_CONCURRENCY of ['1', '']) assert.doesNotMatch(explainCount({}, 1, { WEB_CONCURRENCY }), /WEB_CONCURRENCY/);
+});
+
+it('run starts one worker unless a flag or a variable asks for more', () => {
+  const cluster = { GOSSAMER_CLUSTER_LISTEN: '127.0.0.1:7946' };
+  for (const [line, environment, min, max] of [
+    ['a.js', {}, 1, 8], ['a.js', { GOSSAMER_AFFINITY: ' ', WEB_CONCURRENCY: '4' }, 1, 8], ['--workers auto a.js', {}, 8, 8],
+    ['a.js', cluster, 8, 8], ['a.js', { GOSSAMER_AFFINITY: 'query:game' }, 8, 8], ['--workers=1 a.js', cluster, 1, 1],
+  ]) assert.deepEqual(workerRange(parseRun(line.split(' ')), 8, environment), { min, max }, line);
 });
 
 it('reload needs a unit for each duration but 0', () => {

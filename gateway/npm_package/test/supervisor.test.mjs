@@ -12,6 +12,7 @@ const pass = (seconds, changes = {}) => (supervisor) => Array.from({ length: sec
 }).flat();
 const crash = (...ids) => (supervisor) => ids.forEach((id) => supervisor.onExit(id, 'code 1'));
 const end = (...ids) => (supervisor) => ids.forEach((id) => supervisor.onExit(id, 'SIGTERM'));
+const endWith = (id, cause) => (supervisor) => supervisor.onExit(id, cause);
 const reload = (request = {}) => (supervisor) => supervisor.reload(request);
 const stop = (supervisor) => supervisor.stop('SIGTERM');
 
@@ -25,6 +26,7 @@ const started = [listening, [pass(3), 'served']];
 const reloading = [...started, ...forks(reload(), 3)];
 const reloaded = [...reloading, [pass(3), 'retire 1, retire 2, served']];
 const reloadedTwice = [...reloaded, ...forks(reload(), 5), [pass(3), 'retire 3, retire 4, served']];
+const stopping = [...started, [stop, 'stop 1 SIGTERM, stop 2 SIGTERM']];
 const deaf = { isReady: false };
 const portless = { isReady: false, hasLostPort: true };
 const [twoPorts, bundled] = [both(1, { addresses: ['a', 'b'] }), { servers: 0, unserved: ['a'] }];
@@ -86,11 +88,24 @@ const cases = {
     [reload(), 'failed'], [pass(3), ''], [end(1, 2, 3, 4), 'exit 0']],
   'a stop waits for keys, but not for ever for a listener': [...started, [crash(2), ''], [stop, 'stop 1 SIGTERM'], [stop, ''],
     [pass(600), ''], [stop, 'signal 1 SIGTERM'], [pass(46, { 1: { isSignalled: true } }), 'signal 1 SIGKILL'],
-    [crash(1), 'exit 1']],
+    [endWith(1, 'SIGKILL'), 'exit 3']],
+  'a stop reports the loss of one worker': [...stopping, [endWith(1, 'code 3'), ''], [endWith(2, 'code 143'), 'exit 3']],
+  'a failure counts for more than a loss': [...stopping, [endWith(1, 'code 3'), ''], [endWith(2, 'code 7'), 'exit 7']],
+  'also if it comes first': [...stopping, [endWith(1, 'SIGSEGV'), ''], [endWith(2, 'code 3'), 'exit 1']],
+  'a signal that ends a blocked worker cuts its work': [...stopping, [end(1), ''], [pass(5, { 2: null }), ''],
+    [(supervisor) => supervisor.onDisconnect(2), ''], [end(2), 'exit 3']],
+  'a worker that has seen its signal may take long to end': [...stopping, [pass(1, both(1, { isSignalled: true })), ''],
+    [pass(20, both(1, null)), ''], [end(1, 2), 'exit 0']],
+  'the loss of an earlier reload is not that of the stop': [...reloaded, [endWith(1, 'code 3'), ''], [end(2), ''],
+    [stop, 'stop 3 SIGTERM, stop 4 SIGTERM'], [end(3, 4), 'exit 0']],
+  'a reload reports the work that it has cut to make way': [...reloadedTwice,
+    [reload({ isForced: true }), 'retire 1 0, retire 2 0'], [endWith(1, 'code 3'), ''], ...forks(end(2), 7),
+    [pass(3), 'retire 5, retire 6, served with cuts']],
 };
 
 const textOf = (effects) => effects.filter(({ type }) => type !== 'log')
-  .map(({ type, id, signal, drainMs, code }) => [type, id ?? code, signal ?? drainMs].join(' ').trim()).join(', ');
+  .map(({ type, id, signal, drainMs, code, hasCutWork }) =>
+    [type, hasCutWork ? 'with cuts' : id ?? code, signal ?? drainMs].join(' ').trim()).join(', ');
 
 const stoppedFirst = [listening, [pass(3), 'releasePorts, served'], [reload(), 'holdPorts, makeWay 1, makeWay 2'], [end(1), ''],
   ...forks(end(2), 3)];
@@ -113,15 +128,24 @@ const casesByOption = {
 for (const [option, table] of Object.entries(casesByOption)) {
   for (const [name, rows] of Object.entries(table)) {
     it(name, () => {
-      const supervisor = new Supervisor(2, { [option]: true });
+      const supervisor = new Supervisor({ min: 2, max: 2 }, { [option]: true });
       assert.equal(textOf(supervisor.advance(0)), 'fork 1');
       assert.deepEqual(rows.map(([input]) => textOf(input(supervisor) ?? supervisor.advance(0))), rows.map(([, text]) => text));
     });
   }
 }
 
+it('a generation has several workers only if its own first worker expects peers', () => {
+  const supervisor = new Supervisor({ min: 1, max: 2 });
+  const keyed = { expectsPeers: true };
+  const rows = [[pass(3), 'fork 1, served'], [reload(), 'fork 2'], [pass(1), ''],
+    [pass(4, { 2: keyed }), 'fork 3, retire 1, served'], [end(1), ''], [reload(), 'fork 4'],
+    [pass(3, both(2, keyed)), 'retire 2, retire 3, served']];
+  assert.deepEqual(rows.map(([input]) => textOf(input(supervisor) ?? supervisor.advance(0))), rows.map(([, text]) => text));
+});
+
 it('a replacement and a successor get the slots of their predecessors', () => {
-  const supervisor = new Supervisor(2);
+  const supervisor = new Supervisor({ min: 2, max: 2 });
   const effects = [pass(3), crash(2), pass(3), reload(), pass(3)].flatMap((input) => input(supervisor) ?? []);
   assert.deepEqual(effects.filter(({ type }) => type === 'fork').map(({ slot }) => slot), [0, 1, 1, 0, 1]);
 });

@@ -41,6 +41,9 @@ describe('jobs', concurrently, () => {
     await client.gets('news', Array(6).fill(1));
   }));
 
+  const codesByEnding = {
+    '': 3, 'process.exit(0)': 3, 'process.exit(7)': 7, 'gossamer.delivered()': 1, 'gossamer.delivered().catch(() => {})': 0,
+  };
   const mistakes = {
     'a seed that does not run': async () => [await clusterVariables(await clusterVariables())],
     'another secret': async (host) => [{ ...await clusterVariables(host), GOSSAMER_CLUSTER_SECRET: 'x'.repeat(40) }],
@@ -50,17 +53,24 @@ describe('jobs', concurrently, () => {
     'no variables': () => [{}],
   };
   for (const [name, makeMistake] of Object.entries(mistakes)) {
-    it(`with ${name}, a script says that it has reached nobody`, staged(async (stage) => {
+    it(`with ${name}, a script says that it has reached nobody, and fails`, staged(async (stage) => {
       const host = await clusterVariables();
       await (await stage.app({}, host)).client(websocket);
-      await each([['process.exit()', 0], ['gossamer.delivered()', 1]], async ([ending, code]) => {
+      await each(Object.entries(codesByEnding), async ([ending, code]) => {
         const [env, options] = await makeMistake(host);
         const job = await runJob(stage, env, `io.emit('news'); ${ending}`, options);
-        assert.match(job.log, /^socket.io-gossamer: .* reach(ed)? nobody/m);
-        assert.equal(job.exit.code, code, job.log);
+        assert.match(job.log, ending ? /^socket.io-gossamer: .* reach(ed)? nobody/m : /reach(ed)? nobody|may be lost/);
+        assert.equal(job.exit.code, code, `${ending}: ${job.log}`);
       });
     }));
   }
+
+  it('while no worker runs, a script fails only for events of whose loss it has not heard', staged(async (stage) => {
+    await each([
+      ['', 0], ['io.local.emit("news")', 0], ['io.emit("news"); io.listen(http.createServer())', 0],
+      ['io.emit("news"); gossamer.delivered().catch(() => io.emit("news"))', 3],
+    ], async ([code, exitCode]) => assert.equal((await runJob(stage, await clusterVariables(), code)).exit.code, exitCode, code));
+  }));
 
   it('delivered() rejects for each task while no worker runs, and resolves once one does', staged(async (stage) => {
     const env = await clusterVariables();
@@ -84,6 +94,7 @@ describe('jobs', concurrently, () => {
       second.emit('news', 'second');
       require('../../../gateway/npm_package').attach(second).delivered().catch(() => io.emit('news', 'last'));`);
     assert.match(job.log, /reached nobody.*only one Server for each path/);
+    assert.equal(job.exit.code, 0);
     await client.gets('news', ['first', 'last']);
   }));
 

@@ -3,12 +3,37 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { it } from 'node:test';
 import { usableCores } from '../../../gateway/npm_package/lib/run/cores.cjs';
+import { freePorts } from '../../clients/lib/ports.mjs';
 import { get } from '../../lib/launcher.mjs';
+import { secret } from '../../lib/stage.mjs';
 import { Site, allEnded, ask, exitCodeOf, rules, source } from './lib.mjs';
+
+it('runs one worker, so that a variable has one value, and says how to get more', async (t) => {
+  const site = await new Site(t, { 'app.cjs': source(1, 'let visits = 0;') }).run(['app.cjs']);
+  for (let count = 1; count <= 6; count++) assert.equal(await ask(await site.connect(), '++visits'), count);
+  assert.equal(site.workers.length, 1);
+  assert.equal(site.app.log.match(/one worker runs. --workers auto .*What to check first/g).length, 1);
+  assert.match(await site.reload(), /^0 1 worker serves/);
+});
+
+const withRules = source(1, 'require("socket.io-gossamer").attach(io, { affinity: { request: () => "game" } });');
+for (const [name, siteOf] of Object.entries({
+  GOSSAMER_AFFINITY: (t) => new Site(t, {}, rules),
+  'rules that it gives to attach': (t) => new Site(t, { 'app.cjs': withRules }),
+  'a cluster that it configures by itself': async (t) => new Site(t, {
+    'app.cjs': `process.env.GOSSAMER_CLUSTER_LISTEN = '127.0.0.1:${await freePorts(usableCores())}'; ${source(1)}`,
+  }, secret),
+})) {
+  it(`uses all cores for an application with ${name}`, async (t) => {
+    const site = await (await siteOf(t)).run(['app.cjs']);
+    assert.equal(site.workers.length, usableCores());
+    assert.match(site.app.log, /one for each core.*What to check first/);
+  });
+}
 
 it('runs an ES module on all cores as one server, with flags and arguments', async (t) => {
   const site = await new Site(t, { 'app.mjs': 'await import("./app.cjs");', 'flag.cjs': 'globalThis.flag = 7;' })
-    .run(['-r', './flag.cjs', '--expose-gc', 'app.mjs', '--workers', 'a b']);
+    .run(['--workers', 'auto', '-r', './flag.cjs', '--expose-gc', 'app.mjs', '--workers', 'a b']);
   assert.equal(site.workers.length, usableCores());
   const socket = await site.connect();
   assert.deepEqual(await ask(socket, '[flag, typeof gc, ...process.argv.slice(2)]'), [7, 'function', '--workers', 'a b']);

@@ -48,7 +48,7 @@ describe('a reload', { concurrency: 3 }, () => {
     const site = await new Site(t, { 'app.cjs': endless }).run(oneWorker);
     await Promise.all([openStream(site), beginEndlessHandler(site)]);
     assert.match(await site.reload('--drain', '2s'), /^0 /);
-    await site.app.says(/cuts the handlers or acks of 1 client, and 1 HTTP request[^]*the old workers have ended/);
+    await site.app.says(/cuts the handlers or acks of 1 client, and 1 HTTP request[^]*with code 3[^]*the old workers have ended/);
   });
 
   it('runs the events of a client while it waits for old work, and then counts those that it leaves out', async (t) => {
@@ -172,11 +172,11 @@ describe('SIGTERM', { concurrency: 2 }, () => {
     assert.doesNotMatch(site.app.output, /a late write/);
   });
 
-  it('cuts a stream after 5 s, also beside the listener of signal-exit', async (t) => {
+  it('cuts a download after 5 s, also beside the listener of signal-exit', async (t) => {
     const text = `${endless} require('signal-exit')(() => console.log('exit hook'));`;
     const site = await new Site(t, { 'app.cjs': text }).run(oneWorker);
     await openStream(site);
-    assert.equal((await site.app.end()).code, 0);
+    assert.equal((await site.app.end()).code, 3);
     assert.match(site.app.output, /and 1 HTTP request[^]*exit hook|exit hook[^]*and 1 HTTP request/);
   });
 
@@ -184,7 +184,7 @@ describe('SIGTERM', { concurrency: 2 }, () => {
     it(`is not delayed as ${signal} ${listener && 'with a listener'}`, async (t) => {
       const site = await new Site(t, { 'app.cjs': endless + listener }).run(['--drain=1h', ...oneWorker]);
       await openStream(site);
-      assert.equal((await site.app.end(signal)).code, 0);
+      assert.equal((await site.app.end(signal)).code, 3);
     });
   }
 });

@@ -33,8 +33,11 @@ const isFromProxy = ({ headers }) => !/keep-alive/i.test(headers.connection ?? '
 /** @param {any} response An upload can outlast its response. */
 const isOpen = ({ writableFinished, req }) => !writableFinished || !req.complete;
 
-/** @param {any} response */
-const isPoll = ({ req }) => /[?&]EIO=/.test(req.url);
+const isPoll = (url = '') => /[?&]EIO=/.test(url);
+
+/** @param {any} response may be a stream of HTTP/2. An endless response has no end to lose, and its client reconnects. */
+const isEndless = ({ _header: head, sentHeaders }) =>
+  /content-type[":\s]+(text\/event-stream|multipart\/x-mixed-replace)/i.test(head ?? JSON.stringify(sentHeaders ?? {}));
 
 /**
  * Node announces a request only after its last header, but its timeouts keep a list of the connections that are receiving one.
@@ -47,7 +50,7 @@ function receivingSocketsOf(server) {
   return parsers.flatMap(({ socket }) => (socket?.bytesRead && !socket.destroyed ? socket : []));
 }
 
-/** Knows all servers that listen through the primary, and their HTTP connections. */
+/** Knows the HTTP connections of Socket.IO's servers, and under `run` those of all servers that listen through the primary. */
 class SharedListeners {
   /** @type {Set<net.Server>} */
   #servers = new Set();
@@ -57,23 +60,29 @@ class SharedListeners {
   #responses = new Map();
   /** @type {Set<import('node:http2').Http2Session>} */
   #sessions = new Set();
+  /** @type {Set<any>} the streams of HTTP/2, and the responses to forwarded requests, apart from polls */
+  #otherResponses = new Set();
+  #isSubscribed = false;
   hasLeft = false;
 
   /** Call it before the first server listens. */
   watch() {
     if (!isWorker) return;
     wrap(cluster, '_getServer', (_, getServer, args) => {
-      if (args[0] instanceof net.Server && !this.#servers.has(args[0])) this.#addServer(args[0]);
+      if (args[0] instanceof net.Server) this.add(args[0]);
       if (args[1].port === 0) this.#serversOnAnyPort.add(args[0]);
       return getServer.apply(cluster, args);
     });
-    subscribe('http.server.request.start', (message) => this.#onRequest(message));
   }
 
   /** @param {net.Server} server */
-  #addServer(server) {
+  add(server) {
+    if (this.#servers.has(server)) return;
+    if (!this.#isSubscribed) subscribe('http.server.request.start', (message) => this.#onRequest(message));
+    this.#isSubscribed = true;
     const onSession = (/** @type {import('node:http2').Http2Session} */ session) => {
       this.#sessions.add(session.once('close', () => this.#sessions.delete(session)));
+      session.on('stream', (stream, headers) => isPoll(headers[':path']) || this.#noteResponse(stream));
       if (this.hasLeft) session.once('stream', () => session.close());
     };
     this.#servers.add(server.on('session', onSession));
@@ -81,11 +90,20 @@ class SharedListeners {
   }
 
   /** @param {any} message */
-  #onRequest({ server, socket, response }) {
-    if (!this.#servers.has(server) || !(socket instanceof net.Socket)) return;
+  #onRequest({ server, socket, request, response }) {
+    if (!(socket instanceof net.Socket)) {
+      if (this.#servers.has(socket._server) && !isPoll(request.url)) this.#noteResponse(response);
+      return;
+    }
+    if (!this.#servers.has(server)) return;
     if (!this.#responses.has(socket)) socket.once('close', () => this.#responses.delete(socket));
     this.#responses.set(socket, response);
     if (this.hasLeft) endKeepAlive(response);
+  }
+
+  /** @param {NodeJS.EventEmitter} response has no connection of its own, and counts as open until its event `close` */
+  #noteResponse(response) {
+    this.#otherResponses.add(response.once('close', () => this.#otherResponses.delete(response)));
   }
 
   /** Stops accepting. Each HTTP connection ends with its next response. */
@@ -122,10 +140,16 @@ class SharedListeners {
       .some((socket) => this.isOfProxy(socket) && /^connection: *keep-alive/im.test(this.#responses.get(socket)._header ?? ''));
   }
 
-  /** The open requests, apart from the polls of Engine.IO. A connection of HTTP/2 counts as one. */
-  get requestCount() {
-    const openResponses = [...this.#responses.values()].filter((response) => isOpen(response) && !isPoll(response));
-    return this.#sessions.size + openResponses.length + this.#socketsInHeaders.length;
+  /** The requests that the application has begun to answer, and that a stop would cut. Polls of Engine.IO do not count. */
+  get begunCount() {
+    const openResponses = [...this.#responses.values()].filter((response) => isOpen(response) && !isPoll(response.req.url));
+    const otherResponses = [...this.#otherResponses].filter(({ writableFinished }) => !writableFinished);
+    return [...openResponses, ...otherResponses].filter((response) => !isEndless(response)).length;
+  }
+
+  /** The requests whose headers are still arriving. */
+  get arrivingCount() {
+    return this.#socketsInHeaders.length;
   }
 
   get hasRequests() {

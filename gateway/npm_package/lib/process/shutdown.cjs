@@ -8,9 +8,10 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { constants } = require('node:os');
 const { setImmediate, setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
+const { hasLoss, lossCode, setExitCode } = require('./exit_code.cjs');
 const { isUnderRun, isWorker } = require('./groups.cjs');
 const {
-  afterHandovers, onStopSignal, ownKey, reportLosses, runningChildren, servingIntegrations, stopState,
+  afterHandovers, onStopSignal, ownKey, reportEnd, runningChildren, servingIntegrations, stopState,
 } = require('./stop.cjs');
 const { awaitsChild, needsListener } = require('./stop_state.cjs');
 const { wrap } = require('../base/internals.cjs');
@@ -37,6 +38,9 @@ const isUnderPm2 = process.env.pm_id !== undefined;
 let isWatching = false;
 let hasFinished = false;
 let delaysStops = false;
+let isToldToStop = false;
+/** True if a signal must not end this process before `finish` has run. */
+let mustFinish = false;
 
 /**
  * A connection that the primary has sent to a worker hangs if the worker ends without an answer. Once the primary has read that
@@ -73,8 +77,21 @@ function finish() {
   const facts = { isWorker, hasFirstProcessAsPrimary: process.ppid === 1, isUnderRun: isUnderRun() };
   for (const child of runningChildren.keys()) if (awaitsChild({ ...facts, hasRecovery: child.hasRecovery })) child.reapAtExit();
   runningChildren.clear();
-  reportLosses(false);
+  reportEnd(isToldToStop || stopState.hasBegun || (isWorker && !process.connected));
   flushWarnings();
+  setExitCode();
+}
+
+/**
+ * Ends the process as the signal would without a listener, unless it has a loss to report. The children free the keys of
+ * affinity, so no code of the application may run after `finish`.
+ * @type {(signal: NodeJS.Signals, kill: typeof process.kill) => never}
+ */
+function endBy(signal, kill) {
+  finish();
+  process.off(signal, onSignal).removeAllListeners('exit');
+  if (!hasLoss()) kill.call(process, process.pid, signal);
+  process.exit(hasLoss() ? lossCode : 128 + constants.signals[signal]); // The first process of a container survives its signals.
 }
 
 /**
@@ -86,10 +103,7 @@ function finishIfRaisedAgain(signal) {
   process.kill = (pid, raisedSignal = 'SIGTERM') => {
     const isSame = raisedSignal === signal || raisedSignal === constants.signals[signal];
     const isFatal = pid === process.pid && isSame && process.listenerCount(signal) === 0;
-    if (isFatal) finish();
-    const result = kill.call(process, pid, raisedSignal);
-    if (isFatal) process.exit(128 + constants.signals[signal]);
-    return result;
+    return isFatal ? endBy(signal, kill) : kill.call(process, pid, raisedSignal);
   };
   process.nextTick(() => { process.kill = kill; });
 }
@@ -127,18 +141,14 @@ const isStopMessage = ([name, message]) => isUnderPm2 && name === 'message' && m
 
 /** @param {NodeJS.Signals} signal */
 function onSignal(signal) {
+  isToldToStop = true;
   guard(signal, 0);
   process.nextTick(updateListeners);
   if (handledSignals.has(signal)) {
     signalContext.enterWith(true);
     return finishIfRaisedAgain(signal);
   }
-  // The children free the keys of affinity, so no code of the application may run after `finish`.
-  const end = () => {
-    finish();
-    process.off(signal, onSignal).kill(process.pid, signal);
-    process.exit(128 + constants.signals[signal]); // The first process of a container survives its own signals.
-  };
+  const end = () => endBy(signal, process.kill);
   if (!isWorker) return end();
   for (const { lifetime } of servingIntegrations()) lifetime.stopAccepting();
   returnConnections().then(end);
@@ -147,7 +157,7 @@ function onSignal(signal) {
 /**
  * Makes `finish` the last listener of `exit`, because the application's listeners may still emit. Makes `onSignal` the first one
  * of each signal, and lets Node remove it before the others run. Packages such as signal-exit end the process only if theirs is
- * the only listener, so they must not count ours.
+ * the only listener, so they must not count ours. With nothing to finish, ours only notes the application's first signal.
  *
  * While `onSignal` listens, `guard` ends a process whose event loop hangs, unless the application has a listener too.
  */
@@ -156,15 +166,16 @@ function updateListeners() {
   process.off('exit', finish).on('exit', finish);
   const hasState = [...runningChildren].some(([{ hasCluster, hasRecovery, link: { hasHadBacklog } }, integration]) =>
     needsListener({ hasCluster, hasHadBacklog, keepsState: Boolean(integration && (hasRecovery || integration.affinity)) }));
+  mustFinish = hasState || isUnderRun();
   for (const signal of signals) {
-    const mustFinish = hasState || (isUnderRun() && signal === 'SIGTERM');
     const listeners = process.listeners(signal);
     const ownCount = listeners.findIndex((listener) => !(ownKey in listener));
     if (ownCount >= 0) handledSignals.add(signal);
     else handledSignals.delete(signal);
     const isFirst = listeners.slice(0, ownCount < 0 ? undefined : ownCount).includes(onSignal);
-    if (!mustFinish || !isFirst) process.off(signal, onSignal);
-    if (mustFinish && !isFirst) process.prependOnceListener(signal, onSignal);
+    const mustListen = mustFinish || (ownCount >= 0 && !isToldToStop);
+    if (!mustListen || !isFirst) process.off(signal, onSignal);
+    if (mustListen && !isFirst) process.prependOnceListener(signal, onSignal);
     if (mustFinish || listeners.includes(onSignal)) guard(signal, mustFinish && ownCount < 0 ? guardSeconds(signal) : 0);
   }
 }
@@ -175,6 +186,8 @@ function onListenerChange(name, listener, isAdded) {
   if (isAdded && name !== 'exit') {
     handledSignals.add(name);
     guard(name, 0);
+  } else if (!mustFinish && name !== 'exit' && process.listeners(name).every((other) => ownKey in other)) {
+    process.off(name, onSignal); // The application may raise the signal at once, to end by it.
   }
   process.nextTick(updateListeners);
 }
@@ -192,7 +205,9 @@ function watchProcess() {
   if (!isUnderPm2) return;
   wrap(process, 'emit', (_, emit, args) => {
     const emitNow = () => emit.apply(process, args);
-    return isStopMessage(args) ? signalContext.run(true, emitNow) : emitNow();
+    if (!isStopMessage(args)) return emitNow();
+    isToldToStop = true;
+    return signalContext.run(true, emitNow);
   });
 }
 

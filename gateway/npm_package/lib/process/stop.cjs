@@ -4,6 +4,7 @@ const { performance } = require('node:perf_hooks');
 const { setImmediate, setTimeout } = require('node:timers');
 const { owedAckMs } = require('../base/timeouts.cjs');
 const { counted, flushWarnings, warn } = require('../base/warnings.cjs');
+const { hasLoss, noteLoss } = require('./exit_code.cjs');
 const { SharedListeners } = require('./listeners.cjs');
 const { StopState } = require('./stop_state.cjs');
 const { countBusyClients, sweepWork, takeLosses } = require('./work.cjs');
@@ -94,10 +95,15 @@ function pauseKeys() {
   Promise.all(servingIntegrations().map(({ affinity }) => affinity?.closing.pauseKeys())).then(() => drainCount--);
 }
 
+/** @type {(clientCount: number, requestCount: number) => string} */
+const cutsText = (clientCount, requestCount) =>
+  `it cuts the handlers or acks of ${counted(clientCount, 'client')}, and ${counted(requestCount, 'HTTP request')}`;
+
 /** @param {boolean} endsWork is false if only earlier losses are reported */
 function reportLosses(endsWork) {
   const { skippedCount, cutCount, abandonedCount } = takeLosses();
   if (abandonedCount > 0) {
+    noteLoss();
     warn('acks_abandoned', `this worker has stopped waiting for ${counted(abandonedCount, 'ack')} after ${owedAckMs / 1000} s. `
       + 'If a handler needs longer, let it return a promise');
   }
@@ -105,11 +111,25 @@ function reportLosses(endsWork) {
     warn('events_skipped', `this worker has not run ${counted(skippedCount, 'event')} of clients that never paused, `
       + 'so that it could close them without cutting a handler');
   }
-  const clientCount = cutCount + (endsWork ? countBusyClients() : 0);
-  const requestCount = endsWork ? Math.max(listeners.requestCount, countTunnels()) : 0;
+  const [clientCount, begunCount] = endsWork ? [cutCount + countBusyClients(), listeners.begunCount] : [cutCount, 0];
+  const requestCount = begunCount + (endsWork ? listeners.arrivingCount : 0);
+  if (clientCount + begunCount > 0) noteLoss();
   if (clientCount + requestCount === 0) return;
-  warn('work_cut', `this worker's time is up, so it cuts the handlers or acks of ${counted(clientCount, 'client')}, and `
-    + `${counted(requestCount, 'HTTP request')}. If they need more, raise --drain`);
+  warn('work_cut', `this worker's time is up, so ${cutsText(clientCount, requestCount)}. If they need more, raise --drain`);
+}
+
+/**
+ * Reports the work that the end of this process cuts, unless an earlier report has named it.
+ * @param {boolean} isStop is false if the application ends by itself, perhaps from within a handler
+ */
+function reportEnd(isStop) {
+  sweepWork();
+  reportLosses(false);
+  const [clientCount, requestCount] = [countBusyClients(), listeners.begunCount];
+  if (!isStop || hasLoss() || clientCount + requestCount === 0) return;
+  noteLoss();
+  warn('work_cut', `this process ends, so ${cutsText(clientCount, requestCount)}. `
+    + 'Only SIGTERM to `gossamer run` waits for them, and only if the application has no listener of that signal');
 }
 
 /** A port with rules keeps its idle connections: it passes their requests on, and a lost request could end a game. */
@@ -182,6 +202,6 @@ function onStopSignal(signal, runListeners) {
 }
 
 module.exports = {
-  afterHandovers, listeners, onStopSignal, ownKey, reportLosses, retire, runningChildren, servingIntegrations, servingState,
+  afterHandovers, listeners, onStopSignal, ownKey, reportEnd, retire, runningChildren, servingIntegrations, servingState,
   stopState: state,
 };

@@ -59,6 +59,10 @@ class StopState {
   /** True if keys were left at the end of the drain. Their clients keep sending requests. */
   #endsKeys = false;
 
+  get hasBegun() {
+    return this.phase !== 'serving' || this.signalPhase !== 'awaited';
+  }
+
   get isWaiting() {
     return this.signalPhase === 'finishing' || (this.phase !== 'serving' && this.phase !== 'retired');
   }

@@ -76,12 +76,13 @@ function follow(plan) {
   updateListeners();
 }
 
-/** A listener of SIGINT would change what that signal does, so this watches the events that reach the application. */
+/** A signal may wait for the worker's work, so this watches the events that reach the application. */
 function watchSignals() {
   wrap(process, 'emit', (_, emit, args) => {
     if (args[0] === 'SIGTERM' || args[0] === 'SIGINT') {
       isSignalled = true;
       updateChannel();
+      report();
     }
     return emit.apply(process, args);
   });

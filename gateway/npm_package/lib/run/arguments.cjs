@@ -4,9 +4,11 @@
 const usages = {
   run: `Usage: gossamer run [FLAGS] [NODE_FLAGS] SCRIPT [ARGUMENTS]
 
-Runs a Node.js application in several workers that act as one server. SIGHUP and SIGUSR2 reload it.
+Runs a Node.js application in one worker, or in several that act as one server. SIGHUP and SIGUSR2 reload it.
+Exit code 3 means that the stop has cut work.
 
-  --workers N         the default is the number of cores that this process may use
+  --workers N         a number, or auto for each core that this process may use; the default is 1,
+                      and auto with affinity or GOSSAMER_CLUSTER_LISTEN
   --drain DURATION    how long a worker may finish its work after SIGTERM, as 0, 8s or 2m; the default is 5s
   --wait-ready        a worker counts only once it has called process.send("ready")
   --stop-first        a reload stops the old workers before it starts new ones; connections wait meanwhile
@@ -41,7 +43,7 @@ const pm2Flags = { '-i': '--workers', '--instances': '--workers', '--worker': '-
 
 /**
  * @typedef {object} RunOptions
- * @property {number} [workerCount]
+ * @property {number | 'auto'} [workerCount]
  * @property {number} [stopMs]
  * @property {boolean} [waitsForReady]
  * @property {boolean} [stopsFirst]
@@ -60,14 +62,10 @@ function parseRun([...commandLine]) {
     if (name.startsWith('--watch')) throw new Error(`${name} does not work in workers; use \`gossamer reload\``);
     if (name in switches && value !== undefined) throw new Error(`${name} takes no value`);
     if (name in switches) options[switches[name]] = true;
-    else if (name === '--workers') options.workerCount = Number(value ?? commandLine.shift());
+    else if (name === '--workers') options.workerCount = parseWorkerCount(value ?? commandLine.shift());
     else if (name === '--drain') options.stopMs = parseDuration(value ?? commandLine.shift());
     else if (!(name in pm2Flags)) flags.push(word, ...commandLine.splice(0, flagsWithValue.includes(word) ? 1 : 0));
     else throw new Error(`${name} is not a flag of \`run\`. Did you mean ${pm2Flags[name]}?`);
-  }
-  const { workerCount = 1 } = options;
-  if (!(Number.isInteger(workerCount) && workerCount >= 1 && workerCount <= workersMax)) {
-    throw new Error(`--workers needs a number from 1 to ${workersMax}`);
   }
   const [script, ...args] = commandLine;
   if (!script) throw new Error('name your application, as in `gossamer run server.js`');
@@ -75,17 +73,20 @@ function parseRun([...commandLine]) {
 }
 
 /**
- * Names the settings that a user may expect `run` to obey.
- * @type {(options: ReturnType<typeof parseRun>, workerCount: number, environment: NodeJS.ProcessEnv) => string[]}
+ * Names the flags that a user may expect `run` to obey.
+ * @param {ReturnType<typeof parseRun>} options
  */
-function hintsFor(options, workerCount, { WEB_CONCURRENCY: concurrency = '' }) {
-  const hints = options.args.map((word) => word.split('=')[0])
+function hintsFor(options) {
+  return options.args.map((word) => word.split('=')[0])
     .filter((name) => Object.hasOwn(optionsByFlag, name) && options[optionsByFlag[name]] === undefined)
     .map((name) => `${name} stands behind the script, so your application gets it. If it is meant for \`run\`, put it first`);
-  if (options.workerCount === undefined && /^[1-9]\d*$/.test(concurrency.trim()) && Number(concurrency) !== workerCount) {
-    hints.push(`WEB_CONCURRENCY is ignored, and ${workerCount} workers run. To obey it, add --workers "$WEB_CONCURRENCY"`);
-  }
-  return hints;
+}
+
+function parseWorkerCount(text = '') {
+  const count = Number(text);
+  if (Number.isInteger(count) && count >= 1 && count <= workersMax) return count;
+  if (text === 'auto') return text;
+  throw new Error(`--workers needs auto, or a number from 1 to ${workersMax}`);
 }
 
 function parseDuration(text = '') {

@@ -14,7 +14,7 @@ const { privateFolder } = require('../process/groups.cjs');
 /**
  * @typedef {import('./supervisor.cjs').Request} Request
  * @typedef {{ pid: number, script: string, folders: string[] }} Greeting
- * @typedef {{ isDone: boolean, text: string }} Answer
+ * @typedef {{ isDone: boolean, text: string, hasCutWork?: boolean }} Answer
  */
 
 const lineLengthMax = 1 << 20;
@@ -73,7 +73,7 @@ async function connect(file) {
   return greeting ? [{ ...greeting, socket: socket.setTimeout(0) }] : [];
 }
 
-/** @type {(options: Request & { target?: string }) => Promise<string>} */
+/** @type {(options: Request & { target?: string }) => Promise<Answer>} */
 async function reload({ target, ...request }) {
   const folder = privateFolder();
   const files = fs.readdirSync(folder).filter((name) => name.startsWith('run-')).map((name) => path.join(folder, name));
@@ -91,7 +91,7 @@ async function reload({ target, ...request }) {
     matches[0].socket.write(lineOf({ type: 'reload', ...request }));
     const answer = await readMessage(matches[0].socket);
     if (!answer?.isDone) throw new Error(answer?.text ?? '`gossamer run` has ended');
-    return answer.text;
+    return answer;
   } finally {
     for (const { socket } of primaries) socket.destroy();
   }

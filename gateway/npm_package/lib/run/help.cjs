@@ -4,7 +4,7 @@ const { statSync } = require('node:fs');
 
 const overview = `Usage: gossamer COMMAND [ARGUMENTS]
 
-  run SCRIPT      runs a Node.js application on all cores, as one server
+  run SCRIPT      runs a Node.js application; --workers auto uses all cores
   reload          replaces its workers with the code that is now on disk
 
 Before you begin:

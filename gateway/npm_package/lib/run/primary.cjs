@@ -13,6 +13,7 @@ const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
 const { Supervisor } = require('./supervisor.cjs');
 const { closeUnansweredConnections } = require('./unanswered_connections.cjs');
+const { explainCount, workerRange } = require('./worker_count.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, hasCluster } = require('../process/groups.cjs');
 const { keysDrainMs, spreadMs, stopMs } = require('../base/timeouts.cjs');
@@ -48,19 +49,18 @@ class Primary {
   #steppedAt = performance.now();
   #obstacle = whyNoProgram();
   #hasSeenClusterAdapter = false;
+  #explainedCount = 0;
   #options;
   #folder;
   #supervisor;
   #heldPorts;
-  #hints;
 
   /** @param {ReturnType<typeof import('./arguments.cjs').parseRun>} options */
   constructor(options) {
     this.#options = options;
     this.#folder = workingFolder(options.script);
-    const workerCount = this.#obstacle ? 1 : options.workerCount ?? usableCores();
-    this.#supervisor = new Supervisor(workerCount, options);
-    this.#hints = hintsFor(options, workerCount, this.#obstacle ? {} : process.env);
+    const range = workerRange(this.#obstacle ? { workerCount: 1 } : options, usableCores(), process.env);
+    this.#supervisor = new Supervisor(range, options);
     this.#heldPorts = options.stopsFirst ? new HeldPorts() : undefined;
     if (options.stopsFirst) cluster.schedulingPolicy = cluster.SCHED_RR;
   }
@@ -69,7 +69,7 @@ class Primary {
     const supervisor = this.#supervisor;
     process.stderr.on('error', () => {}); // The terminal or the reader of the log may end first.
     if (this.#obstacle) log(`one worker runs, without gossamer: ${this.#obstacle}`);
-    this.#hints.forEach(log);
+    hintsFor(this.#options).forEach(log);
     const terminals = [1, 2].filter(isatty);
     for (const signal of /** @type {const} */ (['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'])) {
       process.on(signal, () => {
@@ -118,9 +118,11 @@ class Primary {
       case 'signal': return worker?.kill(effect.signal);
       case 'log': return log(effect.id ? `worker ${worker?.pid ?? 'without a process'} ${effect.text}` : effect.text);
       case 'served': {
-        const lines = this.#describeWorkers();
+        const { request, hasCutWork } = effect;
+        const lines = [...this.#explainNewCount(), ...this.#describeWorkers()];
+        if (hasCutWork) lines.push('the old workers have cut work to make way; see the log of `gossamer run`');
         lines.forEach(log);
-        return this.#answers.get(effect.request)?.({ isDone: true, text: lines.join('\n') });
+        return this.#answers.get(request)?.({ isDone: true, hasCutWork, text: lines.join('\n') });
       }
       case 'failed': {
         log(`the reload has failed: ${effect.text}`);
@@ -135,6 +137,14 @@ class Primary {
   /** @type {(worker: ChildProcess, ignoresListener: boolean, drainMs?: number) => void} */
   #sendPlan(worker, ignoresListener, drainMs) {
     send(worker, { type: 'plan', plan: { stopMs: drainMs ?? this.#options.stopMs ?? stopMs, ignoresListener } });
+  }
+
+  /** The number of workers is known only when they serve, and a reload can change it. */
+  #explainNewCount() {
+    const count = this.#supervisor.workerCount;
+    const text = this.#obstacle || count === this.#explainedCount ? '' : explainCount(this.#options, count, process.env);
+    this.#explainedCount = count;
+    return text ? [text] : [];
   }
 
   #describeWorkers() {

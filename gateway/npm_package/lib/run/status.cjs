@@ -1,6 +1,7 @@
 // Finds out what a worker of `gossamer run` serves, for its reports to the primary.
 'use strict';
 const { Server } = require('node:net');
+const { expectsPeers } = require('./worker_count.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { findAddon } = require('../child/program.cjs');
 const { textOfAddress } = require('../process/groups.cjs');
@@ -42,6 +43,7 @@ function statusOf(isSignalled) {
     || servingIntegrations().some(({ lifetime }) => lifetime.hasLostPort);
   return {
     isReady: ports > 0 && !hasLostPort && (isReady || !serverCount), isSignalled, hasCalledListen, hasLostPort,
+    expectsPeers: expectsPeers(process.env) || servingIntegrations().some(({ affinity }) => affinity),
     hasDebugger: process.features.inspector && require('node:inspector').url() !== undefined,
     exitCode: Number(process.exitCode ?? 0), addresses: listeners.addresses, unserved: unservedAddresses(),
     ports, servers: serverCount, keys, clients,

@@ -3,8 +3,9 @@
 // Pure: the caller feeds events and time, and applies the effects that `advance` returns.
 'use strict';
 const {
-  busyClientMs, hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, trialMs,
+  busyClientMs, hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, stuckMs, trialMs,
 } = require('../base/timeouts.cjs');
+const { cleanCodes, lossCode } = require('../process/exit_code.cjs');
 const { addressLossOf, serverLossOf, startedServerLossOf } = require('./losses.cjs');
 
 /**
@@ -28,13 +29,14 @@ const { addressLossOf, serverLossOf, startedServerLossOf } = require('./losses.c
  * @typedef {object} Start
  * @property {number} generation
  * @property {Request} request
+ * @property {number} workerCount
  * @property {number} forkedCount
  * @property {Status[]} oldStatuses what the workers that it replaces have served
  * @typedef {{ type: 'fork', id: number, generation: number, slot: number } | { type: 'retire', id: number, drainMs?: number }
  *   | { type: 'stop' | 'signal', id: number, signal: NodeJS.Signals } | { type: 'log', id?: number, text: string }
  *   | { type: 'makeWay', id: number, drainMs?: number } | { type: 'holdPorts' | 'releasePorts' }
- *   | { type: 'served', request: Request } | { type: 'failed', request: Request, text: string, output?: string }
- *   | { type: 'exit', code: number }} Effect
+ *   | { type: 'served', request: Request, hasCutWork: boolean } | { type: 'exit', code: number }
+ *   | { type: 'failed', request: Request, text: string, output?: string }} Effect
  */
 
 const restartMsMin = 250;
@@ -54,12 +56,16 @@ class Supervisor {
   workers = new Map();
   /** The generation that serves, or 0 before the first one does. */
   generation = 0;
+  /** The number of workers that this generation should have. */
+  workerCount = 0;
   /** @type {Status[]} what the workers of that generation had when their start succeeded */
   #firstStatuses = [];
   /** @type {Start | undefined} */
   #start;
   /** @type {Request | undefined} One reload can wait, and further ones are refused. */
   #nextRequest;
+  /** @type {WeakSet<Request>} the reloads that have waited for the end of a worker which has cut work */
+  #cuttingRequests = new WeakSet();
   /** @type {{ at: number, slot: number, crashCount: number }[]} */
   #restarts = [];
   /** @type {{ at: number, code: number } | undefined} */
@@ -69,15 +75,15 @@ class Supervisor {
   #now = 0;
   #lastId = 0;
   #lastGeneration = 0;
-  #workerCount;
+  #workerRange;
   #options;
 
   /**
-   * @param {number} workerCount
+   * @param {{ min: number, max: number }} workerRange A generation has `max` workers only if its first one expects peers.
    * @param {{ waitsForReady?: boolean, stopsFirst?: boolean }} [options]
    */
-  constructor(workerCount, options = {}) {
-    this.#workerCount = workerCount;
+  constructor(workerRange, options = {}) {
+    this.#workerRange = workerRange;
     this.#options = options;
     this.#beginStart({});
   }
@@ -120,6 +126,7 @@ class Supervisor {
     worker.portLostAt = status.hasLostPort ? worker.portLostAt ?? this.#now : undefined;
     worker.status = status;
     worker.heardAt = this.#now;
+    if (status.expectsPeers && worker.generation === this.#start?.generation) this.#start.workerCount = this.#workerRange.max;
     const isTried = this.#now - (worker.readyAt ?? Infinity) >= trialMs;
     if (worker.state !== 'starting' || !isTried || (this.#options.waitsForReady && !worker.hasSentReady)) return;
     this.#enter(worker, 'serving');
@@ -134,7 +141,11 @@ class Supervisor {
 
   /** @param {number} id has closed its channel, and so gets no more connections */
   onDisconnect(id) {
-    this.onStatus(id, { ...this.workers.get(id)?.status, isReady: false, hasLostPort: true });
+    const worker = this.workers.get(id);
+    if (!worker) return;
+    const { heardAt } = worker;
+    this.onStatus(id, { ...worker.status, isReady: false, hasLostPort: true });
+    worker.heardAt = heardAt; // The end of a blocked worker closes the channel too.
   }
 
   /** @type {(id: number, cause: string, output?: string) => void} */
@@ -144,13 +155,7 @@ class Supervisor {
     this.workers.delete(id);
     const text = worker.killReason ?? `has ended with ${cause}`;
     if (worker.state === 'stopping' || worker.state === 'retiring') {
-      const isClean = /^(code (0|130|143)|SIGTERM|SIGINT)$/.test(cause);
-      if (!isClean) this.#effects.push({ type: 'log', id, text });
-      if (this.#stop) this.#stop.code ||= Number(!isClean);
-      else if (worker.state === 'stopping' ? this.workers.size === 0
-        : worker.generation < this.generation && this.workersIn('retiring').length === 0) {
-        this.#effects.push({ type: 'log', text: 'the old workers have ended' });
-      }
+      this.#onOrderedEnd(worker, this.#codeOf(worker, cause), text);
     } else if (this.generation === 0) {
       this.#giveUp(text);
     } else if (worker.generation === this.#start?.generation) {
@@ -158,6 +163,31 @@ class Supervisor {
     } else {
       this.#replace(worker, text);
     }
+  }
+
+  /**
+   * Returns 0 if a worker has stopped in order. The signal ends a blocked worker before its code has seen that signal.
+   * @type {(worker: Worker, cause: string) => number}
+   */
+  #codeOf({ killReason, status, heardAt }, cause) {
+    const code = Number(/^code (\d+)$/.exec(cause)?.[1] ?? NaN);
+    if (code >= 0) return cleanCodes.includes(code) ? 0 : code;
+    if (cause !== 'SIGTERM' && cause !== 'SIGINT') return killReason ? lossCode : 1;
+    return !status.isSignalled && this.#now - heardAt >= stuckMs / 2 ? lossCode : 0;
+  }
+
+  /** @type {(worker: Worker, code: number, text: string) => void} A worker's own failure counts for more than a loss. */
+  #onOrderedEnd({ id, state, generation, skipsDraining }, code, text) {
+    if (code) this.#effects.push({ type: 'log', id, text });
+    if (this.#stop) {
+      if (code && [0, lossCode].includes(this.#stop.code)) this.#stop.code = code;
+      return;
+    }
+    const waitingRequest = state === 'stopping' ? this.#start?.request : skipsDraining && this.#nextRequest;
+    if (waitingRequest && code === lossCode) this.#cuttingRequests.add(waitingRequest);
+    const isLast = state === 'stopping' ? this.workers.size === 0
+      : generation < this.generation && this.workersIn('retiring').length === 0;
+    if (isLast) this.#effects.push({ type: 'log', text: 'the old workers have ended' });
   }
 
   /**
@@ -262,7 +292,8 @@ class Supervisor {
   #beginStart(request) {
     const statuses = this.workersIn('serving').map(({ status }) => status).filter(({ isReady }) => isReady);
     const oldStatuses = statuses.length > 0 ? statuses : this.#firstStatuses;
-    this.#start = { generation: ++this.#lastGeneration, request, forkedCount: 0, oldStatuses };
+    const workerCount = this.#workerRange.min;
+    this.#start = { generation: ++this.#lastGeneration, request, workerCount, forkedCount: 0, oldStatuses };
     if (!this.#options.stopsFirst || this.generation === 0) return;
     this.#effects.push({ type: 'holdPorts' });
     for (const worker of this.workers.values()) {
@@ -280,21 +311,22 @@ class Supervisor {
   #continueStart(start) {
     const [first] = this.#workersOf(start.generation);
     if (!first && this.#options.stopsFirst && this.workers.size > 0) return;
-    const count = first?.status.hasCalledListen || first?.status.ports ? this.#workerCount : 1;
+    const count = first?.status.hasCalledListen || first?.status.ports ? start.workerCount : 1;
     while (start.forkedCount < count) this.#fork(start.generation, start.forkedCount++, 0);
   }
 
   /** @param {Start} start */
   #finishStart(start) {
-    const { generation, request, oldStatuses } = start;
+    const { generation, request, workerCount, oldStatuses } = start;
     const workers = this.#workersOf(generation);
-    if (workers.filter(({ state }) => state === 'serving').length < this.#workerCount) return;
+    if (workers.filter(({ state }) => state === 'serving').length < workerCount) return;
     const statuses = workers.map(({ status }) => status);
     const omission = addressLossOf(oldStatuses, statuses) || startedServerLossOf(this.#firstStatuses, statuses);
     if (omission && workers.some(({ since }) => this.#now - since < missingPortMs - trialMs)) return;
     const loss = request.isForced ? '' : omission || serverLossOf(oldStatuses, statuses);
     if (loss && !this.#options.stopsFirst) return this.#failStart(start, loss, undefined, ' If you mean that, add --force.');
     this.generation = generation;
+    this.workerCount = workerCount;
     this.#firstStatuses = statuses;
     this.#start = undefined;
     this.#restarts = [];
@@ -304,7 +336,7 @@ class Supervisor {
     }
     this.#releasePorts();
     if (loss) this.#refuse(request, `${loss}, and the old workers have stopped`);
-    else this.#effects.push({ type: 'served', request });
+    else this.#effects.push({ type: 'served', request, hasCutWork: this.#cuttingRequests.has(request) });
   }
 
   /** @type {(start: Start, cause: string, output?: string, advice?: string) => void} */
@@ -315,7 +347,7 @@ class Supervisor {
     this.#refuse(request, `${cause}${outcome}${advice && '.'}${advice}`, output);
     this.#start = undefined;
     for (const worker of this.#workersOf(generation)) this.#retire(worker, stopsFirst ? 0 : undefined);
-    if (stopsFirst) this.#restarts = Array.from({ length: this.#workerCount }, (_, slot) => ({ at: 0, slot, crashCount: 0 }));
+    if (stopsFirst) this.#restarts = Array.from({ length: this.workerCount }, (_, slot) => ({ at: 0, slot, crashCount: 0 }));
   }
 
   #releasePorts() {

@@ -11,12 +11,13 @@ const { Child } = require('./child.cjs');
 const { withoutContext } = require('../base/context.cjs');
 const { emitForOperator, translate } = require('../adapter/emitters.cjs');
 const {
-  ServerName, groupToEmit, groupToServe, hasMembers, identityOf, isWorker, mayHavePeers, textOfAddress,
+  ServerName, groupToEmit, groupToServe, hasMembers, identityOf, isUnderRun, isWorker, mayHavePeers, textOfAddress,
 } = require('../process/groups.cjs');
 const { Receipts } = require('./receipts.cjs');
 const { RedisSubscription } = require('../adapter/redis_subscription.cjs');
 const { flagsOf } = require('../child/settings.cjs');
 const { addChild, isEnding, removeChild } = require('../process/shutdown.cjs');
+const { listeners } = require('../process/stop.cjs');
 const { refuseSetting, warn, warnOnce, withCode } = require('../base/warnings.cjs');
 
 /**
@@ -60,8 +61,6 @@ class Lifetime {
   serves = false;
   /** @type {Map<Engine, HttpServer | undefined>} the engines that have not closed; a server may have one for each port */
   engines = new Map();
-  /** True until the server gets its first engine. */
-  isJob = true;
   receipts = new Receipts();
   redis = new RedisSubscription();
   #integration;
@@ -92,6 +91,10 @@ class Lifetime {
 
   get name() {
     return (this.#name ??= new ServerName(this.#integration.io.path(), false));
+  }
+
+  get isJob() {
+    return this.receipts.isJob;
   }
 
   get isListening() {
@@ -127,7 +130,8 @@ class Lifetime {
       this.#group = undefined;
     }
     this.engines.set(engine, server);
-    this.isJob = false;
+    if (server && !isUnderRun()) listeners.add(server);
+    this.receipts.endJob();
     this.redis.open();
     this.#noteUse();
   }
@@ -372,9 +376,7 @@ class Lifetime {
     this.#crashTimes = [...this.#crashTimes.filter((time) => time > now - crashWindowMs), now];
     const hasGivenUp = this.#crashTimes.length >= crashesMax;
     if (hasGivenUp) this.#retryAt = now + retryAfterMs;
-    if (!serves) {
-      return this.receipts.noteProblem('the gossamer process has ended early, so some events for other processes may be lost');
-    }
+    if (!serves) return this.receipts.noteCrash();
     if (hasGivenUp) {
       const fault = hasRefusedToStart ? 'cannot start' : `has crashed ${crashesMax} times in a minute`;
       const reason = hasRefusedToStart && child.refusal;

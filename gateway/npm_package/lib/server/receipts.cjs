@@ -1,8 +1,10 @@
-// Finds out whether the events of a job have arrived, and warns if not. A job is a server that has never had an engine.
+// Finds out whether the events of a job have arrived. A job is a server that has never had an engine. A problem causes a warning,
+// and also an exit code unless `delivered()` has told the application of it.
 //
 // A node gets a sender's messages in order, so its answer to a request confirms all events before that request.
 'use strict';
 const { warnOnce } = require('../base/warnings.cjs');
+const { noteLoss } = require('../process/exit_code.cjs');
 
 /** Keeps a silent worker from blocking `delivered()`. */
 const answerWaitMs = 5000;
@@ -22,6 +24,8 @@ function problemOf(outcome) {
 }
 
 class Receipts {
+  /** True until the server gets its first engine. */
+  isJob = true;
   /** True if the server has emitted since the last request. */
   hasNewEvents = false;
   #lastProblem = '';
@@ -32,6 +36,8 @@ class Receipts {
   /** @type {Promise<unknown>} */
   #allAnswers = Promise.resolve();
   #openNumber = 0;
+  /** @type {(() => void) | undefined} exists while the exit code would report a problem */
+  #withdrawLoss;
 
   /** @param {boolean} hasChild is false if there is no cluster, of which lifetime.cjs warns */
   noteEvent(hasChild) {
@@ -44,6 +50,26 @@ class Receipts {
   #count(problem) {
     this.#lastProblem = problem;
     this.#problemCount++;
+    if (this.isJob) this.#withdrawLoss ??= noteLoss();
+  }
+
+  #forgetLoss() {
+    this.#withdrawLoss?.();
+    this.#withdrawLoss = undefined;
+  }
+
+  /** The server has got an engine, so its earlier events were only part of its start. */
+  endJob() {
+    this.isJob = false;
+    this.#forgetLoss();
+  }
+
+  /** The child has ended early. An open request reports that by itself, and confirmed events are safe. */
+  noteCrash() {
+    const problem = 'the gossamer process has ended early, so some events for other processes may be lost';
+    if (this.hasNewEvents) this.noteProblem(problem);
+    else warnOnce('not_delivered', problem);
+    this.hasNewEvents = false;
   }
 
   /**
@@ -83,6 +109,7 @@ class Receipts {
     const outdatedCount = this.#outdatedCount;
     await this.#allAnswers;
     this.#reportedCount = this.#problemCount;
+    this.#forgetLoss();
     return this.#problemCount > outdatedCount ? this.#lastProblem : '';
   }
 }
