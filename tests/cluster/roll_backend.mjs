@@ -1,4 +1,4 @@
-// A cluster of the last release in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
+// A cluster of the last release in backend mode is rolled to this version under API traffic, hooks, presence and recovery.
 //
 //   node roll_backend.mjs [CASE...] [--repeat N]
 //

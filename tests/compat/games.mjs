@@ -1,4 +1,4 @@
-// The Node applications of the release that use affinity, on several workers, with the npm package of this tree and GOSSAMER_PROGRAM.
+// The applications of the release that use affinity, on several workers, with the npm package of this tree and GOSSAMER_PROGRAM.
 //
 //   node games.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
