@@ -114,6 +114,16 @@ cors_decision cors_rules::decide(method verb, const header_fields& request) cons
   return decision;
 }
 
+bool cors_rules::trusts(std::string_view origin) const {
+  const auto* const rule = options_.origin.rule_.get();
+  if (rule == nullptr) return false;
+  if (std::holds_alternative<origin_policy::rule::reflected_origin>(rule->condition))
+    return options_.credentials;
+  const auto* const decider = std::get_if<origin_policy::predicate>(&rule->condition);
+  const auto policy = decider == nullptr ? options_.origin : (*decider)(origin);
+  return policy && policy->rule_ != nullptr && policy->allows(origin);
+}
+
 void cors_rules::allow_origin(const origin_policy& policy, std::string_view origin,
                               header_fields& output) const {
   if (policy.rule_ == nullptr) return output.add("Access-Control-Allow-Origin", "*");

@@ -33,6 +33,9 @@ class cors_rules {
   [[nodiscard]] cors_decision decide(method verb, const header_fields& request) const;
   /// The answer to a preflight, with `Content-Length: 0`.
   [[nodiscard]] response preflight_response(const cors_decision& decision) const;
+  /// True if the pages of `origin` may use a visitor's cookies: the policy names that origin, or
+  /// reflects all origins with `credentials`. Runs and fails as `decide` does.
+  [[nodiscard]] bool trusts(std::string_view origin) const;
 
  private:
   void allow_origin(const origin_policy& policy, std::string_view origin,

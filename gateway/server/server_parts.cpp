@@ -118,6 +118,7 @@ part_options::part_options(const options& settings) {
             settings.connections_per_address_max, settings.handshakes_per_second_max,
             kernel_random().next()});
   }
+  if (settings.cors) engine.trusted_pages.emplace(*settings.cors);
   if (settings.polled) lanes.drive = lane_drive::polled;
   // A socket of Engine.IO revision 3 has the id of its session. If `generate_id` has made that id,
   // it does not tell the socket's lane.
@@ -160,7 +161,9 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
   };
   core.table().on_missed_removals = [this] { end_all_sessions(); };
   core.table().has_untold_gaps = [reporter = gaps] { return reporter->has_untold(); };
-  core.table().gaps_end_sessions = settings.cluster.on_gap == "reconnect";
+  core.table().has_gap_handler = cluster->has_gap_handler;
+  if (settings.cluster.on_gap != "auto")
+    core.table().reconnects_at_gaps = settings.cluster.on_gap == "reconnect";
   core.table().own_count = [this] {
     return ready.is_stopping() ? 0 : port_share.count_clients().local_clients;
   };
@@ -238,7 +241,7 @@ std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
       },
       [this](const gap& event_gap, std::uint64_t lanes) {
         cluster->notify(event_gap);
-        if (settings.cluster.on_gap != "reconnect" || !ready.serves()) return;
+        if (!core.table().gaps_end_sessions() || !ready.serves()) return;
         for (const auto& engine : engines) engine->reconnect(lanes);
       });
 }

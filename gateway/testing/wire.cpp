@@ -35,11 +35,12 @@ struct pending_handshake {
   }
   static void begin(const std::shared_ptr<pending_handshake>& self, const connect_options& options,
                     std::int64_t now_ms) {
-    const auto head = head_of(*self->engine, options);
+    auto head = head_of(*self->engine, options);
     const auto& settings = self->engine->options();
     self->request = engineio::parse_request(engineio::http_method::get,
                                             engineio::request_form::upgrade, head.target);
-    self->info = transport::make_handshake(head, now_ms);
+    const bool is_foreign = self->engine->screen(self->websocket->home(), head, self->request);
+    self->info = transport::make_handshake(head, now_ms, is_foreign);
     const auto origin = head.header("origin").value_or(std::string_view());
     if (engineio::refuses(settings, self->request, origin)) return self->refuse("Bad request");
     if (!settings.allow_request) return self->allow();

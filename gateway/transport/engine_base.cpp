@@ -2,6 +2,8 @@
 // from the application's `generate_id` does not contain its lane, so it is kept in a table.
 #include "gateway/transport/engine_base.hpp"
 
+#include "gateway/http/percent.hpp"
+#include "gateway/transport/foreign_pages.hpp"
 #include "gateway/transport/session_nodes.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/lanes/lane_call.hpp"
@@ -62,6 +64,22 @@ lane* engine_base::lane_of(const session_id& id) {
   }
   const auto position = static_cast<std::size_t>(index);
   return position < lanes_.size() ? &lanes_.at(position) : nullptr;
+}
+
+bool engine_base::screen(lane& current_lane, http::request& head,
+                         const engineio::request& parameters) {
+  bool is_of_foreign_page = true;
+  (void)call_user(current_lane, "cors", [&] {
+    is_of_foreign_page = is_foreign(head, parameters, options_.trusted_pages);
+  });
+  if (is_of_foreign_page && withhold_credentials(head, parameters) &&
+      log_limiter_.allows("foreign", current_lane.now())) {
+    options_.log.warn(
+        "cookies are withheld from a page of another origin, {:.200}; if it is yours, name it in "
+        "cors_origins (in C++, in options::cors), and do not use JSONP",
+        http::url_encoded(head.header("origin").value_or("null")));
+  }
+  return is_of_foreign_page;
 }
 
 void engine_base::report_refusal(lane& current_lane, const refused_request& refusal) const {

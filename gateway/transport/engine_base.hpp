@@ -42,6 +42,9 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
   /// The lane that an id belongs to, or null. There may be no such session on that lane.
   [[nodiscard]] lane* lane_of(const session_id& id);
 
+  /// Returns true if the request is from a foreign page, and then takes its credentials out, which
+  /// it logs at most once a minute. Call it before the application sees the request.
+  bool screen(lane& current_lane, http::request& head, const engineio::request& parameters);
   /// Reports a refused request to the application.
   void report_refusal(lane& current_lane, const refused_request& refusal) const;
   /// Logs that a client has sent more than `max_http_buffer_size`, at most once a minute.

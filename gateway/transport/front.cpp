@@ -77,6 +77,7 @@ void front::begin(waiting_request& pending, const std::shared_ptr<http::exchange
                   const engineio::request& parameters) {
   pending.exchange = incoming;
   pending.parameters = parameters;
+  pending.is_foreign = engine_.screen(home_, incoming->req(), parameters);
   pending.middlewares = middlewares();
   if (run_middlewares(pending)) proceed(pending);
 }
@@ -225,8 +226,9 @@ void front::refuse(waiting_request& pending, engineio::errc reason, std::string_
 void front::handshake(waiting_request& pending) {
   if (engine_.closing()) return answer(pending, empty_answer(503));
   if (!admits_address(pending)) return;
-  pending.handshake = make_handshake(pending.exchange->req(),
-                                     static_cast<std::int64_t>(wall_microseconds() / 1000));
+  pending.handshake =
+      make_handshake(pending.exchange->req(), static_cast<std::int64_t>(wall_microseconds() / 1000),
+                     pending.is_foreign);
   const auto& allow = engine_.options().allow_request;
   if (!allow) return finish_handshake(pending);
   const auto info = pending.handshake;

@@ -98,12 +98,13 @@ std::string shortened(const http::header_fields& head) {
 class compact_handshake final : public handshake_info {
  public:
   compact_handshake(const http::request& first_request, std::string_view head,
-                    std::string_view address, std::int64_t issued_ms)
+                    std::string_view address, std::int64_t issued_ms, bool is_foreign)
       : issued_ms_(issued_ms),
         target_size_(static_cast<std::uint32_t>(stored_target(first_request).size())),
         head_size_(static_cast<std::uint32_t>(head.size())),
         address_size_(static_cast<std::uint8_t>(address.size())),
         secure_(first_request.secure),
+        is_foreign_(is_foreign),
         has_common_target_(first_request.target == common_target) {
     char* output = reinterpret_cast<char*>(this + 1);
     for (const auto part : {stored_target(first_request), head, address}) {
@@ -150,6 +151,7 @@ class compact_handshake final : public handshake_info {
   }
   [[nodiscard]] bool secure() const override { return secure_; }
   [[nodiscard]] bool xdomain() const override { return header("origin").has_value(); }
+  [[nodiscard]] bool is_foreign() const override { return is_foreign_; }
   [[nodiscard]] std::int64_t issued_ms() const override { return issued_ms_; }
 
  private:
@@ -175,18 +177,20 @@ class compact_handshake final : public handshake_info {
   std::uint32_t head_size_;
   std::uint8_t address_size_;
   bool secure_;
+  bool is_foreign_;
   bool has_common_target_;
 };
 
 }  // namespace
 
 std::shared_ptr<const handshake_info> make_handshake(const http::request& first_request,
-                                                     std::int64_t issued_ms) {
+                                                     std::int64_t issued_ms, bool is_foreign) {
   const std::string address = first_request.peer.ip();
   const std::string head = shortened(first_request.headers);
   const std::size_t text_bytes = stored_target(first_request).size() + head.size() + address.size();
   return std::allocate_shared<compact_handshake>(tail_allocator<compact_handshake>(text_bytes),
-                                                 first_request, head, address, issued_ms);
+                                                 first_request, head, address, issued_ms,
+                                                 is_foreign);
 }
 
 }  // namespace gossamer::transport

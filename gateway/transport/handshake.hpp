@@ -12,6 +12,6 @@ namespace gossamer::transport {
 
 /// Makes the copy. `issued_ms` is the time of the request, in milliseconds since 1970.
 [[nodiscard]] std::shared_ptr<const handshake_info> make_handshake(
-    const http::request& first_request, std::int64_t issued_ms);
+    const http::request& first_request, std::int64_t issued_ms, bool is_foreign = false);
 
 }  // namespace gossamer::transport

@@ -7,6 +7,7 @@
 #include "gateway/http/address_limits.hpp"
 #include "gateway/http/compression.hpp"
 #include "gateway/http/cookie.hpp"
+#include "gateway/http/cors.hpp"
 #include "gateway/transport/middleware.hpp"
 #include "gossamer/deflate_options.hpp"
 #include "gossamer/engine_session.hpp"
@@ -47,6 +48,9 @@ struct engine_options : engineio::options {
   std::optional<http::compression_options> http_compression = http::compression_options{};
   /// A cookie with the session id, sent only with the answer to a polling handshake.
   std::optional<http::cookie_options> cookie;
+
+  /// Names the other origins whose pages keep their credentials; see foreign_pages.hpp.
+  std::optional<http::cors_rules> trusted_pages;
 
   /// Accepts or refuses each handshake, but no later requests. If the decision is never called, the
   /// client waits until it gives up or the engine closes.

@@ -46,6 +46,7 @@ struct waiting_request {
   bool undecided = false;                        // A middleware has yet to give its decision.
   bool at_owner = false;                         // The request was sent to its session.
   bool is_confirmed_later = false;               // A session of this lane awaits `passed_on`.
+  bool is_foreign = false;                       // A page of another site may have sent it.
   address_slot slot;
 };
 

@@ -4,7 +4,6 @@
 
 #include "gateway/program/backend/json_fields.hpp"
 #include "gossamer/ascii.hpp"
-#include "runtime/base/origin.hpp"
 #include "runtime/base/utf8.hpp"
 
 #include <algorithm>
@@ -14,13 +13,11 @@
 namespace gossamer::backend {
 namespace {
 
-std::string headers_json(const handshake_info& greeting, std::span<const std::string> header_names,
-                         std::span<const std::string> allowed_origins) {
-  const bool is_foreign = is_foreign_origin(greeting, allowed_origins);
+std::string headers_json(const handshake_info& greeting,
+                         std::span<const std::string> header_names) {
   boost::json::object headers;
   for (const auto& header_name : header_names) {
     const std::string name = lower_case(header_name);
-    if (is_foreign && (name == "cookie" || name == "authorization")) continue;
     if (const auto value = greeting.header(name)) headers[name] = repaired_utf8(*value);
   }
   return to_json(headers);
@@ -133,22 +130,6 @@ hook_reply failed(std::string problem) {
 
 }  // namespace
 
-bool is_foreign_origin(const handshake_info& greeting, std::span<const std::string> allowed) {
-  if (greeting.query("j")) return true;
-  const auto origin_header = greeting.header("origin");
-  if (!origin_header) {
-    const auto site = greeting.header("sec-fetch-site");
-    return site == "cross-site" || site == "same-site";
-  }
-  const std::string origin = lower_case(*origin_header);
-  if (origin.find("://") == std::string::npos) return true;
-  const auto is_same_origin = [&origin](const std::string& candidate) {
-    return lower_case(candidate) == origin;
-  };
-  return !is_origin_of(origin, greeting.header("host").value_or("")) &&
-         std::ranges::none_of(allowed, is_same_origin);
-}
-
 boost::json::object profile_of(const grant& granted) {
   boost::json::object profile;
   if (granted.user) profile["user"] = *granted.user;
@@ -173,13 +154,12 @@ std::string socket_json(std::string_view id, const boost::json::object& profile,
   return writer.add("rooms", rooms).finish();
 }
 
-std::string connect_body(const connect_facts& facts, std::span<const std::string> headers,
-                         std::span<const std::string> allowed_origins) {
+std::string connect_body(const connect_facts& facts, std::span<const std::string> headers) {
   return begin_body({}, hook_type::connect, facts.socket)
       .add("auth", raw_json{facts.auth})
       .add("claims", raw_json{facts.claims})
       .add("query", raw_json{query_json(facts.handshake)})
-      .add("headers", raw_json{headers_json(facts.handshake, headers, allowed_origins)})
+      .add("headers", raw_json{headers_json(facts.handshake, headers)})
       .add("address", facts.handshake.address())
       .add("refresh", facts.is_refresh)
       .finish();

@@ -27,12 +27,6 @@ namespace gossamer::backend {
 [[nodiscard]] std::string socket_json(std::string_view id, const boost::json::object& profile,
                                       names rooms);
 
-/// Returns true if the handshake may come from a page that is neither on its `Host` nor `allowed`.
-/// Browsers send cookies with a WebSocket of any page, and with its requests for scripts. Such
-/// requests have no `Origin`, and any page can read a JSONP answer.
-[[nodiscard]] bool is_foreign_origin(const handshake_info& greeting,
-                                     std::span<const std::string> allowed);
-
 struct connect_facts {
   std::string_view socket;  // `socket`, `auth` and `claims` are JSON texts.
   std::string_view auth;
@@ -40,11 +34,9 @@ struct connect_facts {
   const handshake_info& handshake;
   bool is_refresh = false;
 };
-/// `headers` names the client's headers that the backend wants. The credentials among them are left
-/// out if the origin is foreign.
+/// `headers` names the client's headers that the backend wants.
 [[nodiscard]] std::string connect_body(const connect_facts& facts,
-                                       std::span<const std::string> headers,
-                                       std::span<const std::string> allowed_origins);
+                                       std::span<const std::string> headers);
 [[nodiscard]] std::string join_body(std::string_view socket, std::string_view room);
 [[nodiscard]] std::string event_body(std::string_view socket, std::string_view event,
                                      const args& arguments, bool wants_ack);

@@ -71,6 +71,9 @@ class handshake_info {
   [[nodiscard]] virtual bool secure() const = 0;
   /// True if the request had an Origin header.
   [[nodiscard]] virtual bool xdomain() const = 0;
+  /// True if the request may be from a page of another origin that `options::cors` does not name.
+  /// It has then lost the visitor's credentials. Only the client's own node knows this.
+  [[nodiscard]] virtual bool is_foreign() const { return false; }
   /// Returns the time of the handshake by the wall clock, in milliseconds since 1970.
   [[nodiscard]] virtual std::int64_t issued_ms() const = 0;
 };
@@ -80,8 +83,9 @@ class handshake_info {
 struct connection_state_recovery_options {
   /// The longest time for which a client may stay disconnected, and for which an event is stored.
   std::chrono::milliseconds max_disconnection_duration{120'000};
-  /// If true, a client that returns is accepted without asking the middleware again.
-  bool skip_middlewares = true;
+  /// If true, a client that returns is accepted without asking the middleware again, as in
+  /// Socket.IO. That suits middleware whose credentials work only once.
+  bool skip_middlewares = false;
   /// The most bytes of stored events. An event counts once, however many threads and sessions need
   /// it.
   std::size_t bytes_max = std::size_t{64} << 20U;
@@ -93,7 +97,7 @@ struct connection_state_recovery_options {
   /// If true, `disconnect_sockets` and `close_connections` end the selected sessions that are kept
   /// for recovery, `sockets_leave` ends those that lose a room, and `sockets_join` applies to them.
   /// If false, their clients recover with their old rooms, as with Socket.IO.
-  bool revoke_when_away = false;
+  bool revoke_when_away = true;
 };
 
 }  // namespace gossamer
