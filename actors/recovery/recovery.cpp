@@ -324,7 +324,7 @@ bool recovery::has_ended(const recovery_session& session) const {
   const auto ends_session = [this](const auto& cursor) {
     const cursor_state state = cursor->state;
     return state == cursor_state::lacks_removals ||
-           (state == cursor_state::lacks_events && server_.gaps_end_sessions);
+           (state == cursor_state::lacks_events && server_.gaps_end_sessions());
   };
   return session.is_revoked || std::ranges::any_of(session.cursors, ends_session);
 }

@@ -112,7 +112,7 @@ void recovery::node_service::settle_cursors(recovery& owner) {
   for (const node_id& origin : orders.gaps) {
     if (server.on_gap) server.on_gap({gap_cause::partition, server.nodes->name_of(origin)}, 0);
   }
-  if (!orders.lacks_removals && (orders.gaps.empty() || !server.gaps_end_sessions)) return;
+  if (!orders.lacks_removals && (orders.gaps.empty() || !server.gaps_end_sessions())) return;
   for (std::size_t i = 0; i < owner.parts_.size(); ++i) {
     lane_part& part = *owner.parts_[i];
     if (part.will_close_ended.exchange(true)) continue;

@@ -116,7 +116,7 @@ struct recovery::lane_part final : timer {
   void arm();
   /// Returns `events`, after telling it of all losses that `recovery::missed` has counted.
   [[nodiscard]] recovery_log& log() {
-    events.set_gaps(gap_count.load(), owner.server_.gaps_end_sessions);
+    events.set_gaps(gap_count.load(), owner.server_.gaps_end_sessions());
     return events;
   }
   [[nodiscard]] socket_slot& slot_of(const socket_core& socket) {

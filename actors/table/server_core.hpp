@@ -201,8 +201,14 @@ class server_core {
   /// Returns true from a call of `on_gap` until the application's gap handlers have run. Any
   /// thread.
   std::function<bool()> has_untold_gaps;
-  /// True if no session recovers after a gap, even if its client was connected.
-  bool gaps_end_sessions = false;
+  /// Says whether a gap makes clients reconnect. If it is empty, `has_gap_handler` decides.
+  std::optional<bool> reconnects_at_gaps;
+  /// True while the application listens for gaps. Any thread may change the flag.
+  std::shared_ptr<std::atomic<bool>> has_gap_handler = std::make_shared<std::atomic<bool>>(false);
+  /// True if a gap closes its clients, and none of their sessions recovers. Any thread.
+  [[nodiscard]] bool gaps_end_sessions() const {
+    return reconnects_at_gaps.value_or(!*has_gap_handler);
+  }
   /// Servers report their load in server-side events for this namespace. No real namespace can have
   /// the name, so older releases ignore these events.
   static constexpr std::string_view report_nsp = "#report";

@@ -151,6 +151,11 @@ bool is_node() {
   return std::getenv("NODE_PORT") != nullptr;
 }
 
+bool filters_by_room() {
+  const char* const value = std::getenv("FILTER_BY_ROOM");
+  return value != nullptr && std::string_view(value) == "1";
+}
+
 app::app(gossamer::server& io, std::string instance, std::string name)
     : io_(io), instance_(std::move(instance)), name_(std::move(name)) {
   wire(io_.of("/"));
@@ -303,7 +308,7 @@ void app::answer_reason(const std::string& key, const ack& reply, int tries_left
 }
 
 void app::add_room_events(nsp& nsp) {
-  if (is_node()) {
+  if (filters_by_room()) {
     // The next broadcast may come from another node.
     nsp.on("join", [](socket s, json::value rooms, ack reply) -> task<void> {
       (void)co_await s.join_synced(names_of(rooms));

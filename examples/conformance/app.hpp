@@ -14,6 +14,8 @@ namespace conformance {
 
 /// True if this process is a node of a cluster.
 [[nodiscard]] bool is_node();
+/// Whether the node has the option `filter_by_room`, so that a join must wait for the others.
+[[nodiscard]] bool filters_by_room();
 
 /// One app: a server with the contract's namespaces and events. Outlives the server's run.
 class app {

@@ -124,8 +124,8 @@ gossamer::cluster_options cluster_of(unsigned offset) {
   how.secret = env("CLUSTER_SECRET", "");
   how.profile = env("CLUSTER_PROFILE", "fast");
   how.control_dir = env("CONTROL_DIR", "");
-  how.on_gap = env("ON_GAP", "notify");
-  how.legacy_links = env("LEGACY_LINKS", "1") == "1";
+  how.on_gap = env("ON_GAP", "auto");
+  how.filter_by_room = conformance::filters_by_room();
   if (const auto size = env("LINK_QUEUE_BYTES", ""); !size.empty()) {
     how.link_queue_bytes_max = std::stoul(size);
   }
@@ -241,11 +241,13 @@ other_apps other_apps_of(const std::string& profile, echo_acceptor& echo) {
 }
 
 bool listen(gossamer::server& io, unsigned offset) {
-  io.cluster().on_gap([offset](const gossamer::gap& lost) {
-    std::printf("GAP %s %s %u\n", std::string(text(lost.cause)).c_str(),
-                lost.node.empty() ? "-" : lost.node.c_str(), offset);
-    std::fflush(stdout);
-  });
+  if (env("HEARS_GAPS", "1") == "1") {
+    io.cluster().on_gap([offset](const gossamer::gap& lost) {
+      std::printf("GAP %s %s %u\n", std::string(text(lost.cause)).c_str(),
+                  lost.node.empty() ? "-" : lost.node.c_str(), offset);
+      std::fflush(stdout);
+    });
+  }
   const auto where = address_of(offset);
   const auto bound = io.listen(where);
   if (!bound) {

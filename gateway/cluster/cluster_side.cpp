@@ -209,6 +209,7 @@ void cluster_side::on_member(std::function<void(const member&)> callback) {
 
 void cluster_side::on_gap(std::function<void(const gap&)> callback) {
   const std::lock_guard lock(mutex_);
+  *has_gap_handler = true;
   gap_handlers_.push_back(
       std::make_shared<const std::function<void(const gap&)>>(std::move(callback)));
 }

@@ -103,6 +103,9 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] http::ticket_key_source ticket_keys() const;
   void on_member(std::function<void(const member&)> callback);
   void on_gap(std::function<void(const gap&)> callback);
+  /// `on_gap` sets this flag, which the server shares.
+  const std::shared_ptr<std::atomic<bool>> has_gap_handler =
+      std::make_shared<std::atomic<bool>>(false);
   /// Calls the handlers of `on_gap`.
   void notify(const gap& loss);
   /// Call it when a client names a session that this server does not have. Logs a warning, at most

@@ -57,8 +57,8 @@ constexpr allowed_values domain_name{
 constexpr allowed_values scope{
     .words = "up to 1024 characters without blanks",
     .accepts = [](std::string_view text) { return is_label(text, 1024); }};
-constexpr allowed_values gap_policy{.words = "notify or reconnect",
-                                    .names = {"notify", "reconnect"}};
+constexpr allowed_values gap_policy{.words = "auto, notify or reconnect",
+                                    .names = {"auto", "notify", "reconnect"}};
 constexpr allowed_values node_address{
     .words = "an IP address as 10.0.0.1:7946 or 0.0.0.0:7946, or empty",
     .accepts = [](std::string_view text) {
@@ -244,10 +244,6 @@ rows recovery_rows(connection_state_recovery_options& settings) {
   return {
       {group + "max_disconnection_duration", &settings.max_disconnection_duration, times,
        "how long a client may be away"},
-      {group + "skip_middlewares", &settings.skip_middlewares, yes_or_no,
-       "clients that come back are not asked by middleware again"},
-      {group + "revoke_when_away", &settings.revoke_when_away, yes_or_no,
-       "joins, leaves and disconnects also apply to clients that are away; true under Node.js"},
       {group + "bytes_max", &settings.bytes_max, byte_counts, "bound of stored events"},
       {group + "sessions_max", &settings.sessions_max, count_or_none,
        "clients that are away at once; 0 follows the number of clients"},
@@ -332,16 +328,15 @@ rows cluster_rows(cluster_options& settings) {
       {group + "write_interval", &settings.write_interval, write_intervals,
        "events for other nodes wait up to this time, to share their writes; 0: they never wait"},
       {group + "filter_by_room", &settings.filter_by_room, yes_or_no,
-       "events go only to nodes with known receivers, and may miss a new member; false under "
-       "Node.js"},
+       "events go only to nodes with known receivers, and may miss a new member; true in backend "
+       "mode"},
       {group + "members_min", &settings.members_min, count,
        "a node that reaches fewer members, with itself, is unready"},
       {group + "join_time", &settings.join_time, times,
        "how long a starting node looks for its cluster, once it has a seed's address"},
       {group + "on_gap", &settings.on_gap, gap_policy,
-       "reconnect: clients that may have missed events are closed"},
-      {group + "legacy_links", &settings.legacy_links, yes_or_no,
-       "nodes of releases before TLS links may join"},
+       "reconnect: clients that may have missed events are closed; auto: unless the application "
+       "listens for gaps"},
       {group + "handover_time", &settings.handover_time, times,
        "the longest wait of a stop for the next progress of its handover"},
       {group + "spare_listen", &settings.spare_listen, node_address,

@@ -145,6 +145,7 @@ cluster_options memory_network::adapted(cluster_options test_options) {
   options.secret = "nothing leaves the process, but the option redis needs a secret";
   options.scope = std::move(test_options.scope);
   options.link_queue_bytes_max = test_options.link_queue_bytes_max;
+  options.filter_by_room = test_options.filter_by_room;
   options.on_gap = std::move(test_options.on_gap);
   options.handover_time = test_options.handover_time;
   options.hold_time = test_options.hold_time;

@@ -35,12 +35,14 @@ gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced
 gossamer_split_suite(cluster_links EXTENDED pair_cut isolated_node blocked_lane overflow stopped_peer reconnect_policy
   silent_join holder_stops held_partition late_commands seeds_restart members_min taken_name revoked_in_pause
   removed_while_down removed_without_link barred_in_partition remover_restarts removed_before_seeds
+  gap_without_handler gap_in_backend_mode
   LONG burst_direct burst_relayed burst_polling heavy_sender heavy_poller revoked_in_partition
   COMMAND node links.mjs ENVIRONMENT ${server} ${program} LABEL cluster COST 200)
 # It takes two cores, because clients that get no CPU time during the burst are closed as slow.
 gossamer_suite(cluster_burst COMMAND node links.mjs burst_direct heavy_sender --jobs 1 ENVIRONMENT ${server} ${program}
   TIER extended LABEL cluster PROCESSORS 4)
-gossamer_suite(cluster_join_then_request COMMAND ${node_test} join_then_request.test.mjs ENVIRONMENT ${server} LABEL cluster)
+gossamer_suite(cluster_join_then_request COMMAND ${node_test} join_then_request.test.mjs join_then_emit.test.mjs
+  ENVIRONMENT ${server} LABEL cluster)
 gossamer_threads(cluster_join_then_request)
 gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENVIRONMENT ${server} TIER extended ${several_nodes})
 gossamer_split_suite(cluster_launch EXTENDED roll killed hangs members_min

@@ -18,10 +18,10 @@ const requests = {
   'an emit with acks': async (client, target) => (await ask(client, 'op-emit-ack', target, 'who', [])).responses,
 };
 
-describe('two nodes', () => {
+for (const filters of ['0', '1']) describe(`two nodes with FILTER_BY_ROOM=${filters}`, () => {
   let [nodes, clients] = [[], []];
   before(async () => {
-    nodes = await startNodes(2, 'matrix', { CLUSTER_PROFILE: 'default' });
+    nodes = await startNodes(2, 'matrix', { CLUSTER_PROFILE: 'default', FILTER_BY_ROOM: filters });
     clients = await Promise.all(nodes.map((node) => connect(node)));
     for (const client of clients) client.on('who', (reply) => reply(client.id));
   });

@@ -5,8 +5,8 @@
 //
 // SERVER_BIN is examples/conformance, and GOSSAMER_PROGRAM the `gossamer` program. Exits with 77 if it can make no namespace.
 import {
-  barredInPartition, lateCommands, membersMin, removalsBeforeSeeds, removalsBeyondHold, revokedInPartition, revokedInPause,
-  seedsRestart, sourceOfRemovalsRestarts, takenName,
+  barredInPartition, gapReconnects, lateCommands, membersMin, removalsBeforeSeeds, removalsBeyondHold, revokedInPartition,
+  revokedInPause, seedsRestart, sourceOfRemovalsRestarts, takenName,
 } from './lib/backend_cases.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { blockedLane, holderStops, isolatedNode, overflow, pairCut, silentJoin, stoppedPeer } from './lib/gap_cases.mjs';
@@ -32,7 +32,9 @@ const cases = {
   holder_stops: holderStops,
   held_partition: heldPartition,
   partition,
-  reconnect_policy: reconnectPolicy,
+  reconnect_policy: reconnectPolicy({ ON_GAP: 'reconnect' }),
+  gap_without_handler: reconnectPolicy({ HEARS_GAPS: '0' }),
+  gap_in_backend_mode: gapReconnects,
   death,
   forgotten_flow: forgottenFlow,
   resets,

@@ -82,7 +82,8 @@ struct cluster_options {
   /// `exec:PROGRAM`.
   std::vector<std::string> join{};
   /// The secret that all nodes share: at least 16 bytes, and better 32 random bytes. Set either
-  /// `secret`, or `secret_file` to a file that contains it.
+  /// `secret`, or `secret_file` to a file that contains it. Without both, `listen` must be a
+  /// loopback address, and the nodes of one user share a secret that the first of them makes.
   std::string secret{};
   std::string secret_file{};
   /// Files with further secrets that this node accepts, for a change of the secret.
@@ -114,11 +115,9 @@ struct cluster_options {
   /// and other threads get `errc::lane_full`.
   std::size_t link_queue_bytes_max = std::size_t{16} << 20U;
   /// The reaction to a gap, which is a possible loss of messages from another node or from Redis.
-  /// `notify` calls the `on_gap` handlers. `reconnect` also closes the transports of the clients
-  /// that may be affected.
-  std::string on_gap = "notify";
-  /// If true, nodes of releases before TLS links can join, for a rolling upgrade.
-  bool legacy_links = true;
+  /// The `on_gap` handlers always run. `reconnect` also closes the transports of the clients that
+  /// may be affected, `notify` does not, and `auto` does unless the server has such a handler.
+  std::string on_gap = "auto";
   /// A stopping node hands its state to other nodes, and gives up after this time without progress.
   /// The whole handover may take two minutes, or this time if that is longer.
   std::chrono::milliseconds handover_time{10'000};
@@ -148,7 +147,7 @@ struct cluster_options {
   /// If true, this node's events for rooms go only to the nodes that it knows to have members
   /// there. They may then miss a socket that has just joined on another node, unless that node has
   /// waited for `join_synced`. If false, they go to all nodes, which costs more with each node.
-  bool filter_by_room = true;
+  bool filter_by_room = false;
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };
@@ -201,6 +200,8 @@ struct options {
   bool allow_eio3 = false;
   bool add_trailing_slash = true;
   std::optional<std::string> initial_packet{};
+  /// A page of another origin gets no CORS fields without it, and its handshake loses its cookies
+  /// unless this names the origin; see docs/api/middleware.md#cookies.
   std::optional<http::cors_options> cors{};
   /// Compresses WebSocket messages for clients that offer it (RFC 7692). Each message is compressed
   /// on its own, so a broadcast is compressed once for all receivers.

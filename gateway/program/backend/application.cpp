@@ -33,10 +33,9 @@ void serve_gaps(const context_ptr& app) {
 
 }  // namespace
 
+// The handler of `serve_gaps` cannot know whether a client listens for its notice.
 void prepare(options& server_options) {
-  if (!server_options.connection_state_recovery) return;
-  server_options.connection_state_recovery->skip_middlewares = false;
-  server_options.connection_state_recovery->revoke_when_away = true;
+  if (server_options.cluster.on_gap == "auto") server_options.cluster.on_gap = "reconnect";
 }
 
 application::application(server& io, const settings& config, const server_facts& facts) {

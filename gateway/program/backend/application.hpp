@@ -12,7 +12,8 @@ namespace gossamer::backend {
 
 struct context;
 
-/// Sets the options that the rules of recovery depend on. Call it before the server is made.
+/// Makes a gap reconnect its clients, unless the user has chosen. Call it before the server is
+/// made.
 void prepare(options& server_options);
 
 class application {

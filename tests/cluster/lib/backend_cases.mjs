@@ -172,7 +172,8 @@ export const takenName = inScene(async (stage) => {
   await assertNoGaps(members);
 });
 
-const short_hold = { cluster_hold_time: 500, lanes: 1 };
+// Clients stay connected through a gap here, so no new admission can hide a lost removal.
+const short_hold = { cluster_hold_time: 500, lanes: 1, cluster_on_gap: 'notify' };
 
 /** Waits until `node` has given up an event for `absent`. */
 async function outlastHold(node, absent, isDown = true) {
@@ -202,6 +203,20 @@ async function assertToldOfGap(client) {
 function assertEndedByBan(client) {
   assert.match(client.ends.join(), /^(io server disconnect|transport close)$/);
 }
+
+/** By default, a client that has missed events gets a new session, although it does not listen for the notice. */
+export const gapReconnects = inScene(async (stage, network) => {
+  const [a, b] = await start(stage, ['a', 'b'], { cluster_hold_time: 500, connection_state_recovery: true });
+  const client = await stage.connect(b, { sub: 'ada' });
+  await heard(a, [client]);
+  network.cut(b, [a]);
+  await outlastHold(a, b);
+  network.heal();
+
+  await waitFor(() => client.ends.length > 0, 'the end of the session');
+  assert.deepEqual(client.ends, ['transport close']);
+  assert.equal(await comeBack(b, client), false);
+});
 
 /** Connects a client for each kind of removal. Returns them, and the batch that removes them. */
 async function connectTargets(stage, node, prefix) {

@@ -76,7 +76,7 @@ export async function isolatedNode({ cluster, traffic, network }) {
 
 /** The room gets its first members on b and c while their links to a are silent: on b at once, and on c when a has noticed it. */
 export async function silentJoin({ cluster, traffic, network }) {
-  const [a, b, c] = await cluster.start(3, { HOLD_TIME: endless_ms });
+  const [a, b, c] = await cluster.start(3, { HOLD_TIME: endless_ms, FILTER_BY_ROOM: '1' });
   const sender = await traffic.talker(a);
   await traffic.flowing();
   /** The result says whether the first event after the join has arrived. */
