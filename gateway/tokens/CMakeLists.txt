@@ -8,6 +8,6 @@ add_library(gossamer_token_formats STATIC claims.cpp foreign_json.cpp hmac_key.c
 gossamer_library(gossamer_token_formats SEPARATE)
 target_link_libraries(gossamer_token_formats PUBLIC gossamer_socketio gossamer_outbound PRIVATE OpenSSL::Crypto)
 
-add_library(gossamer_tokens STATIC key_store.cpp tokens.cpp)
+add_library(gossamer_tokens STATIC key_store.cpp socket_expiry.cpp tokens.cpp)
 gossamer_library(gossamer_tokens SEPARATE)
 target_link_libraries(gossamer_tokens PUBLIC gossamer_token_formats gossamer_gateway)

@@ -5,6 +5,7 @@
 #include "gateway/tokens/foreign_json.hpp"
 #include "gateway/tokens/key_store.hpp"
 #include "gateway/tokens/option_rules.hpp"
+#include "gateway/tokens/socket_expiry.hpp"
 #include "gossamer/ascii.hpp"
 #include "gossamer/waiting.hpp"
 
@@ -44,7 +45,10 @@ task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> handle, std::
     }
   }
   if (checked.verdict != status::good) co_return tokens::invalid_token(checked.problem);
-  co_return tokens::read_claims(checked.payload.view(), store->options(), wall_seconds());
+  auto claims = tokens::read_claims(checked.payload.view(), store->options(), wall_seconds());
+  if (!claims && claims.error().message.ends_with(tokens::unset_audience_reason))
+    store->warn_of_unset_audience();
+  co_return claims;
 }
 
 refusal refusal_for(const failure& error) {
@@ -60,7 +64,13 @@ task<> guard_socket(token_checker checker, socket client, next proceed) {
   if (!text) co_return proceed(refusal_for({"unauthorized", "there is no token in auth.token"}));
   auto checking = checker.check(std::move(*text));
   outcome<token> checked = co_await checking;
-  if (checked) co_return proceed(admit(std::move(*checked)));
+  if (checked) {
+    // A recovered session has the rooms and the missed events of its former user.
+    const auto former = client.recovered() ? client.find_data<token>() : nullptr;
+    if (former != nullptr && former->user != checked->user) co_return proceed(start_anew());
+    tokens::close_at_expiry(client, checked->exp);
+    co_return proceed(admit(std::move(*checked)));
+  }
   if (checked.error().code != keys_unavailable) co_return proceed(refusal_for(checked.error()));
   client.close_connection();
 }

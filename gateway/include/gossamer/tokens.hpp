@@ -39,7 +39,8 @@ class token_checker {
 
   /// Returns middleware for `nsp::use` that checks `auth.token`, and stores the result as
   /// `socket::data<token>()`. A refusal has the error's code as its message. For keys_unavailable,
-  /// the middleware closes the connection, so that the client tries again.
+  /// the middleware closes the connection, so that the client tries again. It also closes it when
+  /// the socket's `data<token>()` expires, which a handler may replace by a newer token.
   [[nodiscard]] std::function<task<>(socket, next)> for_sockets() const;
   /// Returns middleware for routes that checks `Authorization`, and attaches the `token` to the
   /// request. It refuses a request with 401, or with 503 for keys_unavailable.

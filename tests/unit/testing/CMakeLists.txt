@@ -6,3 +6,8 @@ gossamer_test(supervision_test supervisor_caf_test.cpp stable_handles_caf_test.c
 gossamer_test(socket_handles_test socket_handles_caf_test.cpp far_sockets_caf_test.cpp
   LIBS gossamer_testing OpenSSL::SSL LABEL gateway TIER extended)
 gossamer_test(poll_test poll_test.cpp own_system_caf_test.cpp LIBS gossamer_testing OpenSSL::SSL LABEL gateway TIER extended)
+if(TARGET gossamer_tokens)
+  gossamer_test(access_test access_test.cpp LIBS gossamer_testing gossamer_tokens LABEL actor TIER extended)
+else()
+  gossamer_skipped(access_test "needs libcurl" TIER extended)
+endif()
