@@ -1,7 +1,8 @@
-// The chat alone: PORT (3000) says where to listen. The page needs WEB_DIR (examples/chat/web) and
-// CLIENT_DIR, the folder of the browser client.
+// The chat alone: HOST (127.0.0.1) and PORT (3000) say where to listen. The page needs WEB_DIR
+// (examples/chat/web) and CLIENT_DIR, the folder of the browser client.
 #include "chat_app.hpp"
 #include "examples/common/serve.hpp"
+#include "page_check.hpp"
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -18,6 +19,9 @@ std::string env(const char* name) {
 int main() {
   gossamer::options how;
   how.client_dir = env("CLIENT_DIR");
+  auto address = examples::address();
+  address.host = env("HOST").empty() ? "127.0.0.1" : env("HOST");
+  chat::refuse_other_pages(how, {&address.host, 1});
   gossamer::server io(std::move(how));
   const chat::chat_app chat(io);
   if (const auto web = env("WEB_DIR"); !web.empty()) {
@@ -26,5 +30,5 @@ int main() {
       return 1;
     }
   }
-  return examples::serve(io);
+  return examples::serve(io, address);
 }

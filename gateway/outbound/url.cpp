@@ -55,6 +55,8 @@ std::string url_for_log(const std::string& text) {
   if (curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0) != CURLUE_OK) return "an invalid URL";
   for (const auto part : {CURLUPART_USER, CURLUPART_PASSWORD, CURLUPART_QUERY, CURLUPART_FRAGMENT})
     curl_url_set(url.get(), part, nullptr, 0);
+  if (const std::string path = part_of(url.get(), CURLUPART_PATH); path.size() > 1)
+    curl_url_set(url.get(), CURLUPART_PATH, path.ends_with('/') ? "/(secret)/" : "/(secret)", 0);
   std::string printable = part_of(url.get(), CURLUPART_URL).substr(0, bytes_max);
   std::ranges::replace_if(
       printable, [](char c) { return c <= ' ' || c > '~'; }, '?');

@@ -16,7 +16,8 @@ namespace gossamer::outbound {
 /// not repeat the URL. With `needs_tls`, plain HTTP may only go to a loopback address.
 [[nodiscard]] std::optional<std::string> fault_of_url(std::string_view name,
                                                       const std::string& text, bool needs_tls);
-/// The URL without user, password, query and fragment, in at most 256 printable characters.
+/// The URL without user, password, query and fragment, in at most 256 printable characters. A path
+/// may be a token, so only its final slash is shown.
 [[nodiscard]] std::string url_for_log(const std::string& text);
 
 }  // namespace gossamer::outbound

@@ -20,7 +20,7 @@ add_library(gossamer_config STATIC
   cli/members_advice.cpp cli/rebalance_command.cpp cli/rebalance_plan.cpp
   cli/control_client.cpp cli/doctor_config.cpp cli/init_command.cpp cli/key_command.cpp cli/token_command.cpp cli/trace_command.cpp
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
-  config/option_topics.cpp config/program_log.cpp config/secret_files.cpp
+  config/hidden_text.cpp config/option_topics.cpp config/program_log.cpp config/secret_files.cpp config/state_folder.cpp
   supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
   supervisor/program_check.cpp supervisor/screen.cpp supervisor/supervisor.cpp
   cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)

@@ -14,9 +14,11 @@
 // wrong, 3 if its stop has lost the last copy of some state, and 70 as the option
 // cluster_exit_when_unwell says.
 #include "gateway/cluster/terms.hpp"
+#include "gateway/control/control_socket.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
 #include "gateway/program/chat/chat_app.hpp"
+#include "gateway/program/chat/page_check.hpp"
 #include "gateway/program/cli/bench_command.hpp"
 #include "gateway/program/cli/cluster_command.hpp"
 #include "gateway/program/cli/command_line.hpp"
@@ -32,16 +34,18 @@
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
 #include "gateway/program/config/secret_files.hpp"
+#include "gateway/program/config/state_folder.hpp"
 #include "gateway/program/npm_child/child.hpp"
+#include "gateway/program/supervisor/launch_plan.hpp"
 #include "gateway/program/supervisor/program_check.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gateway/server/program_server.hpp"
+#include "gossamer/ascii.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
 #include "gossamer/store.hpp"
-#include "runtime/links/crypto/link_keys.hpp"
 #include "runtime/store/database.hpp"
 #include "runtime/sync/line_output.hpp"
 
@@ -61,18 +65,25 @@
 
 namespace {
 
-/// Returns the first folder of STATE_DIRECTORY, in which systemd separates folders by colons.
-std::string state_folder() {
-  const std::string folders = gossamer::detail::environment_value("STATE_DIRECTORY").value_or("");
-  return folders.substr(0, folders.find(':'));
-}
-
 namespace cli = gossamer::cli;
 namespace config = gossamer::config;
 
 constexpr int cannot_start = 1;
 constexpr int bad_configuration = 2;
 constexpr int lost_copies = 3;
+
+// Beside `*`, the named origins stay trusted with the credentials of their visitors.
+gossamer::http::origin_policy policy_for(const std::vector<std::string>& origins) {
+  using gossamer::http::origin_policy;
+  if (!std::ranges::contains(origins, "*")) return origin_policy::list(origins);
+  if (origins.size() == 1) return origin_policy::any();
+  return origin_policy::decided_by([origins](std::string_view origin) {
+    const bool is_named = std::ranges::any_of(origins, [origin](const std::string& name) {
+      return gossamer::equal_ignoring_case(name, origin);
+    });
+    return is_named ? origin_policy::fixed(std::string(origin)) : origin_policy::any();
+  });
+}
 
 gossamer::options server_options(const config::settings& settings, const gossamer::logger& log) {
   auto options = settings.server;
@@ -85,26 +96,11 @@ gossamer::options server_options(const config::settings& settings, const gossame
   if (settings.parser == "msgpack") options.parser = gossamer::msgpack_parser();
   if (!settings.cors_origins.empty()) {
     gossamer::http::cors_options cors;
-    const auto& origins = settings.cors_origins;
-    const bool allows_any = std::find(origins.begin(), origins.end(), "*") != origins.end();
-    cors.origin = allows_any ? gossamer::http::origin_policy::any()
-                             : gossamer::http::origin_policy::list(settings.cors_origins);
+    cors.origin = policy_for(settings.cors_origins);
     cors.credentials = settings.cors_credentials;
     options.cors = cors;
   }
   if (settings.app == "backend") gossamer::backend::prepare(options);
-  return options;
-}
-
-// An unchanged Node application expects what the Redis adapter gives it: a join counts at once, and
-// a client that was removed while it was away passes the middleware again.
-gossamer::options child_options(const config::effective_settings& effective,
-                                const gossamer::logger& log) {
-  auto options = server_options(effective.values(), log);
-  if (!effective.is_given("cluster_filter_by_room")) options.cluster.filter_by_room = false;
-  if (options.connection_state_recovery &&
-      !effective.is_given("connection_state_recovery_revoke_when_away"))
-    options.connection_state_recovery->revoke_when_away = true;
   return options;
 }
 
@@ -206,21 +202,58 @@ void warn_of_ignored_address(const config::effective_settings& effective, int pa
   std::_Exit(exit_code);
 }
 
-gossamer::backend::server_facts backend_facts(const config::settings& settings,
-                                              const gossamer::options& options,
-                                              const gossamer::logger& log) {
-  return {options.max_http_buffer_size,
-          settings.cors_origins,
-          log,
-          state_folder(),
-          options.allow_eio3,
-          options.connection_state_recovery.has_value(),
-          options.parser == nullptr,
-          options.store != nullptr};
+// A passed socket takes the place of `host` and `port`. The addresses of `listen` are served too.
+std::vector<config::address> client_addresses(const config::settings& settings,
+                                              std::optional<int> passed_fd) {
+  auto addresses = config::addresses(settings);
+  if (!passed_fd) return addresses;
+  addresses.resize(settings.listen.size());
+  const auto bound = gossamer::http::bound_endpoint(*passed_fd);
+  addresses.insert(addresses.begin(), {bound.address, bound.port});
+  return addresses;
 }
 
-int serve(const config::effective_settings& effective, const gossamer::logger& log,
+gossamer::backend::server_facts backend_facts(const cli::command_line& line,
+                                              const gossamer::options& options,
+                                              std::optional<int> passed_fd) {
+  const auto& settings = line.config.values();
+  const config::node_start start{client_addresses(settings, passed_fd).front(), line.file,
+                                 passed_fd ? options.cluster.control_dir : ""};
+  return {.body_bytes_max = options.max_http_buffer_size,
+          .log = options.log,
+          .state_folder = config::open_state_folder(settings, start, options.log),
+          .allows_eio3 = options.allow_eio3,
+          .has_recovery = options.connection_state_recovery.has_value(),
+          .has_default_parser = options.parser == nullptr,
+          .has_store = options.store != nullptr};
+}
+
+void guard_chat(gossamer::options& options, const config::settings& settings,
+                const std::vector<config::address>& addresses) {
+  std::vector<std::string> hosts(addresses.size());
+  std::ranges::transform(addresses, hosts.begin(), &config::address::host);
+  chat::refuse_other_pages(options, hosts, settings.cors_origins);
+}
+
+// The nodes of a supervisor and the workers of a Node application share their configuration, so
+// only one of those processes names its removed options.
+void name_removed_options(const config::effective_settings& effective, bool has_siblings) {
+  const std::string notice = effective.removal_notice();
+  if (notice.empty()) return;
+  if (has_siblings) {
+    std::string folder = effective.values().server.cluster.control_dir;
+    if (folder.empty()) folder = cli::control_folder();
+    if (!gossamer::control::make_private_folder(folder)) {
+      static const gossamer::supervisor::reservations notices(folder);
+      if (!notices.take_notice(notice)) return;
+    }
+  }
+  gossamer::line_output::standard_error().try_write(fmt::format("gossamer: {}\n", notice));
+}
+
+int serve(const cli::command_line& line, const gossamer::logger& log,
           const gossamer::stop_signals& signals) {
+  const auto& effective = line.config;
   const auto& settings = effective.values();
   gossamer::detail::raise_fd_limit(log);
   auto options = server_options(settings, log);
@@ -230,12 +263,14 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   options.store = store_of(settings);
   std::optional<int> passed_fd;  // A listening socket from systemd or `gossamer cluster`.
   gossamer::detail::take_over(options.notify, passed_fd);
+  const auto addresses = client_addresses(settings, passed_fd);
+  if (settings.app == "chat") guard_chat(options, settings, addresses);
   gossamer::detail::program_server io(options);
   if (!passed_fd) io.inside().cluster->let_counts_wait();  // Only a shared port needs them soon.
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
   if (settings.app == "backend") {
-    backend.emplace(io, settings.backend, backend_facts(settings, options, log));
+    backend.emplace(io, settings.backend, backend_facts(line, options, passed_fd));
   } else {
     chat.emplace(io);
   }
@@ -253,11 +288,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
     return fail(cannot_start, "cannot take part in the cluster: " + joined.error().message());
   }
   std::string listening;
-  auto addresses = config::addresses(settings);
-  // A passed socket takes the place of `host` and `port`. The addresses of `listen` are served too.
   if (passed_fd) warn_of_ignored_address(effective, *passed_fd, log);
-  if (passed_fd) addresses.resize(settings.listen.size());
-  if (passed_fd) addresses.insert(addresses.begin(), {"the socket that was passed", 0});
   for (const auto& address : addresses) {
     auto listener = listen_options(settings, address);
     listener.fd = std::exchange(passed_fd, std::nullopt);
@@ -284,10 +315,9 @@ int check(const config::settings& settings) {
     if (result.prevents_start) return fail(bad_configuration, result.text + ": " + result.cure);
   }
   if (settings.server.cluster.listen.empty()) return 0;
-  const auto node = gossamer::detail::settings_of(settings.server.cluster);
-  if (!node) return fail(bad_configuration, node.error().text);
-  const auto ids = gossamer::links::link_keys(node->label, node->encryption, node->keys).ids();
-  fmt::print("# the key in use: {}\n", gossamer::links::text_of(std::span(ids).first(1)));
+  const auto key = gossamer::detail::key_in_use(settings.server.cluster);
+  if (!key) return fail(bad_configuration, key.error().text);
+  fmt::print("# the key in use: {}\n", *key);
   return 0;
 }
 
@@ -310,6 +340,7 @@ int run(int argc, char** argv) {
     fmt::print("{}", line.config.print());
     const bool checks =
         gossamer::detail::environment_value(gossamer::supervisor::check_variable).has_value();
+    if (!checks) name_removed_options(line.config, /*has_siblings=*/false);
     return checks ? check(line.config.values()) : 0;
   }
   const auto& settings = line.config.values();
@@ -324,9 +355,9 @@ int run(int argc, char** argv) {
                                                        : config::log_format::text));
   // The log must say why a node exits when a lane is blocked.
   std::at_quick_exit(config::flush_log);
-  if (child)
-    gossamer::npm_child::serve(*child, child_options(line.config, log), settings.ops_listen);
-  const int code = serve(line.config, log, *signals);
+  name_removed_options(line.config, child || gossamer::detail::environment_value("LISTEN_FDS"));
+  if (child) gossamer::npm_child::serve(*child, server_options(settings, log), settings.ops_listen);
+  const int code = serve(line, log, *signals);
   config::flush_log();
   return code;
 }

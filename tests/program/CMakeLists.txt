@@ -1,5 +1,5 @@
 # The gossamer program as an operator starts it.
-foreach(name config commands run cluster_page deploy setups log reload)
+foreach(name config commands defaults run cluster_page deploy setups log reload)
   set(tier default)
   if(name MATCHES "deploy|setups|log|reload")
     set(tier extended)

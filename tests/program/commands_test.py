@@ -1,6 +1,8 @@
 """`gossamer init`, `doctor --config`, `token` and `emit`, and units in options."""
 import json
 import re
+import select
+import socket
 import subprocess
 import unittest
 
@@ -41,7 +43,7 @@ class Init(Configured):
         self.assertEqual(list(self.folder.iterdir()), [])
 
     def test_its_server_admits_a_token_and_keeps_a_ban_over_a_restart(self):
-        file = self.init()
+        file = self.init(f'--state-dir={self.folder}/bans')
         token = run('token', f'--config={file}', '--user=42').stdout.strip()
         key = re.search(r'api_key = "(.*)"', file.read_text())[1]
 
@@ -72,9 +74,8 @@ class Doctor(Configured):
     def test_names_each_safeguard_that_is_removed_from_the_file_of_init(self):
         text = self.init('--join=127.0.0.1,127.0.0.2,127.0.0.3').read_text()
         self.assertEqual(self.findings(text), [])
-        self.assertFalse((self.folder / 'gossamer-state').exists())
-        for option in ('auth_audience', 'user_sockets_max', 'cluster_state_dir', 'cluster_members_min', 'cluster_on_gap',
-                       'cluster_legacy_links'):
+        self.assertIn('remove cluster_on_gap', *self.findings(text + 'cluster_on_gap = "notify"\n'))
+        for option in ('user_sockets_max', 'cluster_members_min'):
             with self.subTest(option):
                 [bad] = self.findings(re.sub(rf'(?m)^{option} =.*', '', text))
                 self.assertIn(option, bad)
@@ -169,18 +170,20 @@ class Token(Case):
 
 
 class Control(Configured):
-    def test_emit_finds_a_server_if_no_redis_answers(self):
+    def test_emit_uses_redis_only_if_it_is_told_to(self):
         own = {'GOSSAMER_CLUSTER_CONTROL_DIR': str(self.folder)}
-        with self.serve() as server:
+        with self.serve() as server, socket.create_server(('127.0.0.1', 6379)) as redis:
             session = open_session(server)
             server.ask(session, 'POST', '40')
             server.ask(session)
-            self.assertIn('Redis', self.refused('emit', '--redis=redis://127.0.0.1', 'lost', code=1, **own))
+            self.assertIn('Redis', self.refused('emit', '--redis=redis://127.0.0.1:1', 'lost', code=1, **own))
+            self.assertIn('Redis', self.refused('emit', 'lost', code=1, GOSSAMER_REDIS='redis://127.0.0.1:1', **own))
             self.assertIn('reserved', self.refused('emit', 'disconnect', code=1, **own))
             self.assertIn('no such namespace', self.refused('emit', '--nsp=/absent', 'lost', code=1, **own))
-            self.assertIn('sent to 1 socket', run('emit', 'news', '["a", 1]', **own).stdout)
+            self.assertIn('sent to 1 socket', run('emit', 'news', '["a", 1]', GOSSAMER_REDIS_KEY='shop', **own).stdout)
             self.assertIn(b'42["news","a",1]', server.ask(session)[1])
-        self.assertRegex(self.refused('emit', 'news', code=1, **own), '(?s)Redis.*no node answers')
+            self.assertEqual(select.select([redis], [], [], 0)[0], [], 'a command has connected to the usual port of Redis')
+        self.assertRegex(self.refused('emit', 'news', code=1, **own), '^gossamer: no node answers')
         self.assertEqual(list(self.folder.glob('*.single')), [])
 
     def test_key_needs_an_application_with_rules(self):
@@ -211,5 +214,5 @@ class Units(Case):
 
 
 if __name__ == '__main__':
-    use_own_network()  # `emit` tries the default port of Redis.
+    use_own_network()  # A test listens on the usual port of Redis.
     unittest.main(verbosity=2)

@@ -56,6 +56,38 @@ class PrintConfig(Case):
         self.assertNotIn(secret, ended.stdout)
         self.assertNotIn('too short', self.refused('--cluster-secret', 'too short'))
 
+    def test_secrets_in_urls_are_not_shown(self):
+        backend = ('--app=backend', '--hooks=event', f'--hook-secret=whsec_{"abcd" * 8}', '--auth-issuer=https://id.example/shop',
+                   '--auth-audience=shop', '--cluster-listen=127.0.0.1:1')
+        for tail in ('/hunter2', '/hooks?key=hunter2', '?key=hunter2', '/#hunter2'):
+            shown = self.shown(*backend, f'--hook-url=https://a.example{tail}', f'--auth-jwks=https://b.example:8443{tail}',
+                               f'--cluster-join=exec:/usr/bin/curl https://c.example{tail}')
+            self.assertNotIn('hunter2', str(shown))
+            self.assertEqual(shown['hook_url'][0], f'"https://a.example{tail[0]}(secret)"')
+            self.assertEqual(shown['auth_issuer'][0], '"https://id.example/shop"')
+        for flag in ('--hook-url=https://me:hunter2@a.example', '--auth-jwks=htps://a.example/hunter2',
+                     '--public-url=https://me:a/hunter2@a.example', '--cors-origins=https://a.example/?hunter2'):
+            self.assertNotIn('hunter2', self.refused(*backend, flag))
+
+    def test_a_hidden_value_is_not_read_back_as_a_real_one(self):
+        for flags, name in ((['--admin-ui-password=correct horse'], 'admin_ui_password'),
+                            (['--app=backend', '--auth-jwks=https://a.example/keys', '--auth-issuer=a', '--auth-audience=b'], 'auth_jwks')):
+            file = self.file('a.toml', run('--print-config', *flags).stdout)
+            self.assertIn(f'{name}: --print-config has written (secret) here', self.refused('--print-config', '--config', file))
+        file = self.file('a.toml', run('--print-config', '--admin-ui-password=').stdout)
+        self.assertEqual(self.shown('--config', file)['admin_ui_password'][0], '""')
+
+    def test_defaults_follow_the_application(self):
+        def values(*flags):
+            shown = self.shown(*flags)
+            return [shown['host'][0], shown['cluster_filter_by_room'][0]]
+
+        backend = ('--app=backend', '--auth-anonymous')
+        self.assertEqual(values(), ['"127.0.0.1"', 'false'])
+        self.assertEqual(values(*backend), ['"::"', 'true'])
+        self.assertEqual(values(*backend, '--host=127.0.0.1', '--cluster-filter-by-room=false'), ['"127.0.0.1"', 'false'])
+        self.assertEqual(values('--config', self.file('a.toml', 'app = "backend"'), '--app=chat'), values())
+
     def test_help_begins_with_the_common_options(self):
         self.assertRegex(run('--help').stdout, r'Usage: .*\n\nCommon options:\n(  .*\n)* +--port ')
 
@@ -68,11 +100,10 @@ class PrintConfig(Case):
 
     def test_recovery_and_parser(self):
         file = self.file('a.toml', 'connection_state_recovery_max_disconnection_duration = 5000\nparser = "msgpack"\n')
-        shown = self.shown('--config', file, '--connection-state-recovery', '--connection-state-recovery-skip-middlewares=false',
+        shown = self.shown('--config', file, '--connection-state-recovery',
                            GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX='5')
         self.assertEqual(shown['connection_state_recovery'], ('true', '--connection-state-recovery'))
         self.assertEqual(shown['connection_state_recovery_max_disconnection_duration'], ('5000', f'{file}:1'))
-        self.assertEqual(shown['connection_state_recovery_skip_middlewares'], ('false', '--connection-state-recovery-skip-middlewares'))
         self.assertEqual(shown['connection_state_recovery_sessions_max'], ('5', 'GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX'))
         self.assertEqual(shown['connection_state_recovery_bytes_max'], ('67108864', 'default'))
         self.assertEqual(shown['parser'], ('"msgpack"', f'{file}:2'))

@@ -16,7 +16,7 @@ import time
 import unittest
 
 from ports import free_ports
-from program import PATIENCE_S, Case, Running, environment, get, path, run, use_own_network, wait_until
+from program import PATIENCE_S, POLLING, Case, Running, environment, get, path, run, use_own_network, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'runner'))
 from revoked import API_KEY, BACKEND, revoke, revoked_users  # noqa: E402
@@ -55,7 +55,7 @@ class Scripts(Case):
 
     def test_start_and_replace_nodes_with_the_configuration_of_init(self):
         config = self.folder / 'gossamer.toml'
-        self.assertEqual(run('init', str(config), '--nodes=2', f'--state-dir={self.folder}/bans').returncode, 0)
+        self.assertEqual(run('init', str(config), '--nodes=2').returncode, 0)
         port = free_ports(8)
         hosts = self.file('hosts', f'host=local port={port} cluster-port={port + 1} ops-port={port + 3} '
                                    f'flags="--config {config} --drain-delay 0 --lanes 1"\n')
@@ -87,7 +87,7 @@ class Scripts(Case):
         self.addCleanup(self.call, 'down')
         own = self.folder / 'own'
         own.mkdir()
-        for folder, option in ((self.folder / '.local/state/gossamer', ''), (own, f'cluster_state_dir = "{own}"')):
+        for folder, option in (('.local/state/gossamer/backends/*', ''), ('own', f'cluster_state_dir = "{own}"')):
             config = self.file('gossamer.toml', f'app = "backend"\nauth_anonymous = true\napi_key = "{API_KEY}"\n{option}\n')
             port = free_ports(8)
             hosts = self.file('hosts', f'host=local nodes=2 port={port} cluster-port={port + 1} ops-port={port + 3} '
@@ -97,7 +97,24 @@ class Scripts(Case):
                 self.assertEqual(revoked_users(f'127.0.0.1:{port + 3}'), count)
                 revoke(f'127.0.0.1:{port}')
                 self.call('down')
-                self.assertTrue((folder / 'revocations').exists())
+                self.assertTrue(any(self.folder.glob(f'{folder}/revocations')))
+        # The scripts of 0.8 have saved the list beside their other files.
+        (own / 'revocations').rename(self.folder / '.local/state/gossamer/revocations')
+        self.file('gossamer.toml', 'app = "backend"\nauth_anonymous = true\n')
+        self.call('up', '--inventory', hosts)
+        self.assertEqual(revoked_users(f'127.0.0.1:{port + 3}'), 1)
+
+    def test_open_the_chat_only_with_an_inventory_whose_nodes_have_no_host(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        line = f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 3}'
+        config = self.file('gossamer.toml', 'host = "127.0.0.1"\n')
+        for arguments, is_open in ((('--nodes', '1', '--port', str(port)), False), (('--inventory', self.file('open', line)), True),
+                                   (('--inventory', self.file('closed', f'{line} flags="--config {config}"')), False)):
+            self.call('up', *arguments)
+            self.assertEqual([get(port, POLLING, host)[0] for host in ('127.0.0.1', '127.0.0.2')], [200, 200 if is_open else 0])
+            self.assertNotIn('other settings', self.call('up', *arguments))
+            self.call('down')
 
     def agent(self, command, on_start, on_roll=':'):
         """Runs a command of agent.sh with short deadlines, and with a stand-in for the supervisor, which runs the given commands."""

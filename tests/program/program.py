@@ -18,6 +18,7 @@ import sys
 import tempfile
 import threading
 import unittest
+import uuid
 from urllib.parse import urlsplit
 
 from waiting import poll
@@ -32,6 +33,7 @@ CRASH_LINE = re.compile(r'(ERROR|WARNING|FATAL): \w+Sanitizer.*|: runtime error:
 
 running = set()
 crashes = []
+state_homes = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
 
 
 def check_for_crash(who, code, output):
@@ -50,6 +52,7 @@ def check_for_crash(who, code, output):
 def end_suite():
     for one in list(running):
         one.stop(signal.SIGKILL)
+    state_homes.cleanup()
     if crashes:
         sys.stdout.flush()
         os._exit(1)  # An exit handler has no other way to change the exit code.
@@ -58,7 +61,8 @@ def end_suite():
 def environment(**changes):
     """The environment of this process, without options of the gossamer program except these."""
     kept = {name: value for name, value in os.environ.items() if name == TIMEOUT_FACTOR or not name.startswith('GOSSAMER_')}
-    return kept | changes
+    # A node of backend mode saves its bans in the user's state folder, so each process gets a new one.
+    return kept | {'XDG_STATE_HOME': f'{state_homes.name}/{uuid.uuid4()}'} | changes
 
 
 def path():

@@ -4,6 +4,7 @@
 // join.
 #include "gateway/program/cli/cluster_command.hpp"
 
+#include "gateway/cluster/secret.hpp"
 #include "gateway/control/control_socket.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/cli/arguments.hpp"
@@ -216,7 +217,9 @@ void choose_secret(launch_options& options, const std::string& folder) {
       throw std::runtime_error(problem->text);
     }
   } else if (!options.has_secret) {
-    options.secret_file = value_of(supervisor::own_secret_file(folder));
+    const auto file = detail::own_secret_file(folder);
+    if (!file) throw std::runtime_error(file.error().text);
+    options.secret_file = *file;
   }
 }
 
@@ -224,6 +227,7 @@ void choose_secret(launch_options& options, const std::string& folder) {
 int check(launch_options options) {
   const auto folder = options.control_dir.empty() ? control_folder() : options.control_dir;
   make_folders(options, folder);
+  print_warnings(options);
   choose_secret(options, folder);
   if (options.name.empty()) options.name = "node";
   const supervisor::node_ports ports{{options.cluster_port}, {options.ops_port}};
@@ -237,6 +241,7 @@ int launch(launch_options options, bool has_tls) {
   make_folders(options, folder);
   open_standard_streams();
   const supervisor::reservations reserved_ports(folder);
+  if (!options.removal_notice.empty()) (void)reserved_ports.take_notice(options.removal_notice);
   if (options.name.empty()) {
     const bool is_taken =
         !reserved_ports.take(default_name) || ask_node("node1", folder, "/members").has_value();
@@ -247,9 +252,10 @@ int launch(launch_options options, bool has_tls) {
   detail::take_over(ignored, passed_fd);
   unique_fd listener = passed_fd ? unique_fd(*passed_fd) : open_port(options.host, options.port);
   const auto address = http::bound_endpoint(listener.get());
-  const bool is_wildcard = address.address == "::" || address.address == "0.0.0.0";
+  const bool has_localhost = address.address == "::" || address.address == "0.0.0.0" ||
+                             (address.address == "127.0.0.1" && !options.has_host);
   const auto url = fmt::format("{}://{}:{}", has_tls ? "https" : "http",
-                               is_wildcard ? "localhost" : address.address, address.port);
+                               has_localhost ? "localhost" : address.address, address.port);
 
   const auto ports = choose_ports(options, reserved_ports);
   if (options.advertise.empty() ? options.is_on_all_addresses()
@@ -271,11 +277,6 @@ int launch(launch_options options, bool has_tls) {
   }
   print_warnings(options);
   choose_secret(options, folder);
-  // The nodes save token revocations in this folder, to keep them while no node runs.
-  if (is_gossamer(options.program.front())) {
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): The supervisor has one thread.
-    (void)::setenv("STATE_DIRECTORY", fmt::format("{}/state-{}", folder, address.port).c_str(), 0);
-  }
   return supervisor::supervisor(options, ports, std::move(listener), url, folder).run();
 }
 
@@ -284,7 +285,8 @@ void add_flags(CLI::App& app, launch_options& options) {
   const auto times = CLI::Range(0, INT_MAX);
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app.add_option("--nodes", options.nodes, "how many (3)")->check(CLI::Range(1, nodes_max));
-  app.add_option("--host", options.host, "where clients connect (::, all addresses)");
+  app.add_option("--host", options.host,
+                 "where clients connect (127.0.0.1 for the chat; otherwise ::, all addresses)");
   app.add_option("--port", options.port, "where clients connect, to any of the nodes (3000)");
   app.add_option("--node-ports", options.node_ports,
                  "also a port for each node: this one for the first, the next for the second");
@@ -371,6 +373,8 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   // A wrong configuration gives exit code 1, as if a node had refused it.
   if (node_line.exit_code) return *node_line.exit_code == 0 ? 0 : 1;
   options.logs_json = log_format == "json" || node_line.config.values().log_format == "json";
+  if (is_gossamer(options.program.front()) && app.count("--host") == 0)
+    options.host = node_line.config.values().host;
   const auto has_flag = [&app](const std::string& flag) { return app.count(flag) != 0; };
   if (const auto problem = supervisor::adopt_settings(options, node_line.config, has_flag)) {
     throw std::runtime_error(problem->text);

@@ -41,10 +41,13 @@ std::vector<std::string> arguments_of(std::span<const std::string> input) {
   return arguments;
 }
 
+std::string flags_of(std::string_view name) {
+  const auto alias = config::alias_of(name);
+  return config::flag_of(name) + (alias.empty() ? "" : "," + config::flag_of(alias));
+}
+
 CLI::Option* add_table_flag(CLI::App& app, const option& entry) {
-  auto names = config::flag_of(entry.name);
-  if (const auto alias = config::alias_of(entry.name); !alias.empty())
-    names += "," + config::flag_of(alias);
+  const auto names = flags_of(entry.name);
   const auto help = fmt::format("{} ({}; default: {})", entry.help, allowed_text(entry),
                                 config::toml_text(entry.value));
   if (std::holds_alternative<bool*>(entry.value)) return app.add_flag(names, help);
@@ -70,6 +73,8 @@ void add_table_flags(CLI::App& app) {
       add_table_flag(app, *entry)->group(std::string(topic.title));
     }
   }
+  // All removed options were switches. An empty group hides a flag from --help.
+  for (const auto name : config::removed_options) app.add_flag(flags_of(name))->group("");
 }
 
 std::vector<config::given_value> values_of(const CLI::App& app) {
@@ -81,6 +86,10 @@ std::vector<config::given_value> values_of(const CLI::App& app) {
     // As in the environment, an empty text is an empty list.
     if (std::holds_alternative<std::vector<std::string>*>(option.value)) std::erase(texts, "");
     values.push_back({option.name, std::move(texts), config::flag_of(option.name)});
+  }
+  for (const auto name : config::removed_options) {
+    const auto flag = config::flag_of(name);
+    if (app.count(flag) != 0) values.push_back({std::string(name), {}, flag});
   }
   return values;
 }
@@ -172,8 +181,8 @@ command_line read_command_line(std::span<const std::string> arguments, bool for_
   command_line line;
   CLI::App app(help_introduction(), "gossamer");
   add_table_flags(app);
-  std::string file(stripped(detail::environment_value("GOSSAMER_CONFIG").value_or("")));
-  app.add_option("--config", file, std::string(config_flag_help));
+  line.file = stripped(detail::environment_value("GOSSAMER_CONFIG").value_or(""));
+  app.add_option("--config", line.file, std::string(config_flag_help));
   app.add_flag("--print-config", line.print_config, std::string(print_config_flag_help));
   bool print_man_page = false;
   app.add_flag("--print-man-page", print_man_page, std::string(print_man_page_flag_help));
@@ -195,7 +204,7 @@ command_line read_command_line(std::span<const std::string> arguments, bool for_
     line.exit_code = std::fflush(stdout) == 0 ? 0 : 1;
     return line;
   }
-  if (const auto problem = collect(line.config, file, app, for_nodes)) {
+  if (const auto problem = collect(line.config, line.file, app, for_nodes)) {
     fmt::print(stderr, "gossamer: {}\n", problem->text);
     line.exit_code = 2;
   }

@@ -11,6 +11,7 @@ namespace gossamer::cli {
 
 struct command_line {
   config::effective_settings config;
+  std::string file;  // The configuration file, or an empty text.
   bool print_config = false;
   /// Has a value if the program must end at once: 0 after --help, or 2 after an error that is
   /// already on stderr.

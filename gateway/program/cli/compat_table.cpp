@@ -33,8 +33,8 @@ const std::vector<compat_row> node_packages{
      "[routers](http.md)"},
     {{"express-session", "passport"},
      "differs",
-     "a middleware reads the same cookie: see [api/middleware.md](api/middleware.md#cookies), also "
-     "for the checks that a cookie needs"},
+     "a middleware reads the same cookie: see [api/middleware.md](api/middleware.md#cookies). Name "
+     "your pages' origins in `cors`"},
 };
 
 const std::vector<compat_row> node_options{
@@ -56,7 +56,10 @@ const std::vector<compat_row> node_options{
      "`connection_state_recovery`: on any node, with limits; see "
      "[recovery](recovery.md#limits-and-cost)"},
     {{"maxDisconnectionDuration"}, "same", "`max_disconnection_duration`"},
-    {{"skipMiddlewares"}, "same", "`skip_middlewares`"},
+    {{"skipMiddlewares"},
+     "differs",
+     "`skip_middlewares`: false by default, so that a recovery cannot keep access that the "
+     "middleware would refuse"},
     {{"cleanupEmptyChildNamespaces"},
      "differs",
      "`cleanup_empty_child_namespaces`: a namespace also stays while an actor holds one of its "

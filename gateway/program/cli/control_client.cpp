@@ -180,21 +180,38 @@ void skip_single_applications(std::vector<fs::path>& sockets, socket_survey& sur
   }
 }
 
-/// Keeps only the sockets of the Node applications that run in the current folder, if any does.
-void prefer_current_folder(std::vector<fs::path>& sockets, socket_survey& survey) {
-  if (sockets.size() < 2) return;
+/// Keeps only the sockets of the Node applications that run in the current folder. Returns false,
+/// and keeps all sockets, if none does.
+bool prefer_current_folder(std::vector<fs::path>& sockets, socket_survey& survey) {
   std::set<std::string> identities;
   for (const fs::path& socket : sockets) {
     if (survey.runs_in_current_folder(socket))
       identities.insert(survey.application_at(socket).value_or(""));
   }
   identities.erase("");
-  if (identities.empty()) return;
+  if (identities.empty()) return false;
   // The old workers of an application may run in the folder of an earlier release.
   std::erase_if(sockets, [&](const fs::path& socket) {
     const auto identity = survey.application_at(socket);
     return identity ? !identities.contains(*identity) : !survey.runs_in_current_folder(socket);
   });
+  return true;
+}
+
+/// Removes the sockets of Node applications, and throws if no other server is left. The event for
+/// an application that is down must not reach the clients of another one.
+void refuse_other_folders(std::vector<fs::path>& sockets, socket_survey& survey) {
+  std::map<std::string, std::string> nodes;  // It has one node of each application.
+  std::erase_if(sockets, [&](const fs::path& socket) {
+    const auto identity = survey.application_at(socket);
+    if (identity && !identity->empty()) nodes.try_emplace(*identity, socket.stem().string());
+    return !identity || !identity->empty();
+  });
+  if (!sockets.empty() || nodes.empty()) return;
+  std::string choices;
+  for (const auto& [identity, node] : nodes)
+    choices += fmt::format("\n  --node {}  {}", node, identity);
+  throw std::invalid_argument("no application runs in this folder, so choose one:" + choices);
 }
 
 /// Throws if the sockets belong to several applications. An event must not reach the clients of
@@ -230,7 +247,10 @@ std::optional<node_answer> ask(const node_request& request) {
   }
   std::sort(sockets.begin(), sockets.end());
   socket_survey survey;
-  if (request.is_for_current_folder && request.node.empty()) prefer_current_folder(sockets, survey);
+  const bool looks_at_folder = request.is_for_current_folder && request.node.empty() &&
+                               (sockets.size() > 1 || request.needs_current_folder);
+  if (looks_at_folder && !prefer_current_folder(sockets, survey) && request.needs_current_folder)
+    refuse_other_folders(sockets, survey);
   if (request.preferred.empty())
     skip_single_applications(sockets, survey, request.needs_one_application);
   if (request.needs_one_application || (request.is_for_current_folder && request.preferred.empty()))

@@ -23,6 +23,8 @@ struct node_request {
   /// If true, and no node is named, the Node application that runs in the current folder is asked.
   /// If none does, the user must choose among several.
   bool is_for_current_folder = false;
+  /// If true, the user must name a Node application that does not run in the current folder.
+  bool needs_current_folder = false;
   /// If true, the next node gets a request that a node has taken but not answered.
   bool is_repeatable = true;
   int timeout_seconds = 5;  // Each node has this time to answer.
@@ -37,8 +39,8 @@ struct node_answer {
 };
 
 /// Returns the first answer, or nothing if no node answers.
-/// Errors: throws std::invalid_argument if a single server runs beside other servers, and the
-/// request names no node.
+/// Errors: throws std::invalid_argument if the request names no node, and it is not clear which
+/// server is meant.
 [[nodiscard]] std::optional<node_answer> ask(const node_request& request);
 /// Prints the answer, or that no node has answered, and returns the exit code.
 int print(const node_request& request, const std::optional<node_answer>& answer);

@@ -8,7 +8,6 @@
 #include "gateway/program/cli/command_line.hpp"
 #include "gateway/program/cli/doctor_config.hpp"
 #include "gateway/program/cli/node_commands.hpp"
-#include "gateway/server/environment.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/base/small_file.hpp"
 
@@ -170,11 +169,9 @@ int examine_config(const std::string& file, std::size_t node_count) {
     (void)line.config.apply({{"cluster_listen", {"127.0.0.1:7946"}, "gossamer cluster"}});
   }
   if (const auto problem = line.config.check()) throw std::invalid_argument(problem->text);
+  if (const auto notice = line.config.removal_notice(); !notice.empty()) fmt::print("{}\n", notice);
   const int files_code = print_findings(examine_files(settings));
-  return std::max(files_code,
-                  print_findings(examine_safety(
-                      settings, node_count,
-                      !detail::environment_value("STATE_DIRECTORY").value_or("").empty())));
+  return std::max(files_code, print_findings(examine_safety(settings, node_count)));
 }
 
 }  // namespace
@@ -261,7 +258,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
       throw std::invalid_argument(
           fmt::format("--secret-file {}: {}", secret_file, content.error().message()));
     }
-    facts.secret = detail::secret_in_file(*content).value;
+    facts.secret = detail::secret_in_file(*content);
   }
   const auto answer = pid == 0 ? ask_node(node, folder, "/members?json=1") : std::nullopt;
   if (pid == 0 && !answer && app.count("--node") + app.count("--dir") != 0) {

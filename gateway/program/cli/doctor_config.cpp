@@ -8,6 +8,7 @@
 #include "gateway/outbound/url.hpp"
 #include "gateway/program/cli/members_advice.hpp"
 #include "gateway/program/config/secret_files.hpp"
+#include "gateway/program/config/state_folder.hpp"
 #include "gateway/store/postgresql_url.hpp"
 #include "gateway/store/sql_connector.hpp"
 #include "gossamer/tokens.hpp"
@@ -95,7 +96,6 @@ void load_cluster_files(const cluster_options& options, file_checks& files) {
   files.load("cluster_secret_file", options.secret_file, load_secret);
   for (const std::string& key_file : options.key_files)
     files.load("cluster_key_files", key_file, load_secret);
-  files.load("cluster_state_dir", options.state_dir, load_state_dir);
   for (const std::string& seed : options.join) {
     const auto source = *discovery::parse_seed_source(seed);
     if (const auto* file = std::get_if<discovery::seed_file>(&source.location))
@@ -199,12 +199,9 @@ void examine_cluster(const config::settings& config, std::size_t node_count,
                      std::vector<finding>& findings) {
   const cluster_options& options = config.server.cluster;
   findings.push_back(judge_members_min(options, node_count));
-  judge(findings, !options.legacy_links, "all links use TLS",
-        "nodes may use the links of old releases", "set cluster_legacy_links = false");
-  if (config.app == "backend")
-    judge(findings, options.on_gap == "reconnect", "access is checked again after a gap",
-          "a node that has missed a removal keeps that client",
-          R"(set cluster_on_gap = "reconnect")");
+  if (config.app == "backend" && options.on_gap == "notify")
+    findings.push_back({/*good=*/false, "a node that has missed a removal keeps that client",
+                        "remove cluster_on_gap"});
 }
 
 }  // namespace
@@ -213,6 +210,10 @@ std::vector<finding> examine_files(const config::settings& config) {
   file_checks files;
   load_backend_files(config.backend, files);
   load_cluster_files(config.server.cluster, files);
+  const bool needs_folder = config.app == "backend" && !config.has_store();
+  files.load("cluster_state_dir",
+             needs_folder ? config::state_root(config) : config.server.cluster.state_dir,
+             load_state_dir);
   load_store_files(config, files);
   files.load("admin_ui_password_file", config.admin_ui_password_file,
              [&config](const auto&) { (void)config::admin_password_of(config); });
@@ -238,15 +239,11 @@ std::vector<finding> examine_files(const config::settings& config) {
   return std::move(files.findings);
 }
 
-std::vector<finding> examine_safety(const config::settings& config, std::size_t node_count,
-                                    bool has_state_folder) {
+std::vector<finding> examine_safety(const config::settings& config, std::size_t node_count) {
   std::vector<finding> findings;
   const backend::settings& app = config.backend;
   judge(findings, config.app == "backend", "it serves your backend",
         "it serves the demo chat to everybody", R"(set app = "backend")");
-  if (app.has_keys())
-    judge(findings, !app.auth_audience.empty(), "tokens must name their audience",
-          "tokens for other applications are admitted too", "set auth_audience");
   if (config.app == "backend") {
     judge(findings, app.user_sockets_max != 0, "a user's sockets are limited",
           "one user can open any number of sockets", "set user_sockets_max");
@@ -254,9 +251,6 @@ std::vector<finding> examine_safety(const config::settings& config, std::size_t 
           std::min({app.user_events_max, app.user_whispers_max, app.user_history_reads_max}) != 0,
           "a user's events are limited", "one user can send any number of events",
           "set user_events_max, user_whispers_max and user_history_reads_max above 0");
-    judge(findings,
-          has_state_folder || config.has_store() || !config.server.cluster.state_dir.empty(),
-          "bans are saved", "bans end when all nodes stop", "set cluster_state_dir or store");
   }
   if (!app.whisper_rooms.empty())
     judge(findings,

@@ -22,6 +22,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <unistd.h>
 #include <vector>
 
 namespace gossamer::cli {
@@ -32,20 +33,21 @@ struct redis_settings {
   std::string url = "redis://127.0.0.1:6379";
   std::string key = "socket.io";
   redis_emitter_options options;
-  bool is_given = false;
+  bool is_given = false;  // True after any of these flags, or with a URL in the environment.
 
   void add_to(CLI::App& app) {
     const auto add = [this, &app](std::string_view name, std::string& target,
                                   std::string_view help) {
       const auto variable = detail::environment_value(variable_of(name)).value_or("");
-      app.add_option(config::flag_of(name), target,
-                     fmt::format("{} ({}{}{})", help, variable_of(name),
-                                 target.empty() ? "" : ", or ", target))
+      const bool has_default = name != "redis" && !target.empty();
+      app.add_option(
+             config::flag_of(name), target,
+             fmt::format("{} ({}{})", help, variable_of(name), has_default ? ", or " + target : ""))
           ->each([this](const std::string&) { is_given = true; });
-      is_given |= !stripped(variable).empty();
+      is_given |= name == "redis" && !stripped(variable).empty();
       if (!stripped(variable).empty()) target = stripped(variable);
     };
-    add("redis", url, "where Redis is");
+    add("redis", url, "send through the Redis server at this URL");
     add("redis_key", key, "the option of that name of the servers");
     add("redis_ca_file", options.ca_file, "authorities that rediss:// trusts");
     add("redis_parser", options.parser, "json for Node.js servers whose adapter has that parser");
@@ -67,12 +69,8 @@ int report(const redis_emitter& emitter, const result<std::size_t>& server_count
   return 1;
 }
 
-// Earlier releases send only through Redis. So without any option, Redis's default address is tried
-// before the nodes of this machine.
-int send_event(const control::emit_request& event, std::size_t value_count,
-               const redis_settings& settings, node_request request, bool names_node) {
-  request.body = to_json(event);
-  if (names_node) return print(request, ask(request));
+int send_through_redis(const control::emit_request& event, std::size_t value_count,
+                       const redis_settings& settings) {
   auto emitter = redis_emitter(settings.url, settings.key, settings.options).of(event.nsp);
   if (const auto ignored = redis::read_url(settings.url)->ignored; !ignored.empty())
     fmt::print(stderr, "gossamer: these parameters of the URL have no effect: {}\n",
@@ -81,11 +79,7 @@ int send_event(const control::emit_request& event, std::size_t value_count,
   for (const auto& room : event.except) emitter = emitter.except(room);
   const auto items = std::string_view(event.values).substr(1, event.values.size() - 2);
   const auto server_count = emitter.emit_args(event.event, args(items, value_count));
-  if (settings.is_given || (server_count && *server_count != 0))
-    return report(emitter, server_count, settings.key);
-  const auto answer = ask(request);
-  if (!answer) (void)report(emitter, server_count, settings.key);
-  return print(request, answer);
+  return report(emitter, server_count, settings.key);
 }
 
 }  // namespace
@@ -100,6 +94,7 @@ std::optional<int> run_emit_command(int argc, char** argv) {
                        .target = "/emit",
                        .allows_single = true,
                        .needs_one_application = true,
+                       .is_for_current_folder = true,
                        .is_repeatable = false};
   control::emit_request event;
   app.add_option("--nsp", event.nsp, "the namespace (/)");
@@ -109,7 +104,8 @@ std::optional<int> run_emit_command(int argc, char** argv) {
   app.add_option("event", event.event, "its name")->required();
   app.add_option("values", event.values, "a JSON array with its values, e.g. '[\"hello\", 1]'");
   settings.add_to(app);
-  app.add_option("--node", request.node, "the node's name; otherwise the first that answers")
+  app.add_option("--node", request.node,
+                 "the node's name; otherwise a node of the current folder's application")
       ->excludes("--redis");
   app.add_option("--dir", request.folder, "the option cluster_control_dir of the node")
       ->excludes("--redis");
@@ -122,8 +118,12 @@ std::optional<int> run_emit_command(int argc, char** argv) {
       return 2;
     }
     event.values = boost::json::serialize(values);
-    return send_event(event, values.as_array().size(), settings, request,
-                      app.count("--node") + app.count("--dir") != 0);
+    const bool names_node = app.count("--node") + app.count("--dir") != 0;
+    if (settings.is_given && !names_node)
+      return send_through_redis(event, values.as_array().size(), settings);
+    request.body = to_json(event);
+    request.needs_current_folder = !names_node && ::access("package.json", F_OK) == 0;
+    return print(request, ask(request));
   } catch (const CLI::ParseError& error) {
     return refuse(app, error);
   } catch (const std::invalid_argument& error) {

@@ -51,6 +51,7 @@ constexpr auto variable_entries = std::to_array<help_entry>({
      "of a list. A name that is close to that of an option is an error; other unknown names cause "
      "a warning."},
     {"RUNTIME_DIRECTORY, XDG_RUNTIME_DIR", "The folder of the control sockets; see FILES."},
+    {"STATE_DIRECTORY, XDG_STATE_HOME", "Where backend mode saves revocations; see FILES."},
     {"LISTEN_FDS, LISTEN_PID",
      "A listening socket from systemd, which takes the place of --host and --port."},
     {"NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID",
@@ -65,6 +66,13 @@ constexpr auto file_entries = std::to_array<help_entry>({
      "The control sockets, through which commands reach the nodes of this machine. /tmp is used "
      "if XDG_RUNTIME_DIR is not set. --cluster-control-dir, or else RUNTIME_DIRECTORY, replaces "
      "the whole folder."},
+    {"$XDG_STATE_HOME/gossamer/backends",
+     "Has a folder with the revocations of each application in backend mode. ~/.local/state is "
+     "used "
+     "if XDG_STATE_HOME is not set. --cluster-state-dir, or else STATE_DIRECTORY, names an "
+     "application's folder instead."},
+    {"/dev/shm/gossamer-UID/secret",
+     "The secret that a user's nodes on loopback share if they are given none."},
     {"/etc/gossamer/PORT.env", "The environment of the systemd unit gossamer@PORT.service."},
     {"PREFIX/share/gossamer/web",
      "The page of the chat, for --web-dir. PREFIX is /usr in the Debian package."},

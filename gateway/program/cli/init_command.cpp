@@ -38,8 +38,7 @@ user_sockets_max = 100
 # hook_url = "http://127.0.0.1:8000/hooks"
 # hook_secret = "whsec_{hook_secret}"
 
-# Bans are saved in this folder. A store also keeps history.
-cluster_state_dir = {state_dir}
+# A store keeps history while no node runs.
 # store = "postgresql://gossamer:PASSWORD@db.example.org/gossamer"  # on one host: "sqlite:PATH"
 # history_rules = ["chat:* size=unlimited age=30d"]
 
@@ -54,12 +53,9 @@ drain_time = "5s"
 {off}cluster_listen = "0.0.0.0:7946"
 {off}cluster_join = {seeds}
 cluster_secret = "{cluster_secret}"
-cluster_legacy_links = false
 # A node that reaches fewer nodes admits nobody. Keep this at a majority, but no higher than the
 # nodes that remain when a host fails. With two hosts, keep it at 1.
 cluster_members_min = {members_min}
-# Clients of a node that may have missed a removal are checked again.
-cluster_on_gap = "reconnect"
 )";
 
 struct wanted_config {
@@ -82,13 +78,17 @@ std::string config_text(wanted_config choices) {
   if (choices.seeds.empty()) choices.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
   std::string hook_secret;
   append_base64(hook_secret, new_secret());
+  const std::string state_line =
+      choices.state_dir.empty()
+          ? ""
+          : fmt::format("cluster_state_dir = {}\n", config::toml_text(&choices.state_dir));
   return fmt::format(fmt::runtime(production_config), fmt::arg("auth_secret", new_secret()),
                      fmt::arg("api_key", new_secret()), fmt::arg("hook_secret", hook_secret),
                      fmt::arg("cluster_secret", new_secret()),
                      fmt::arg("audience", config::toml_text(&choices.audience)),
-                     fmt::arg("state_dir", config::toml_text(&choices.state_dir)),
                      fmt::arg("seeds", config::toml_text(&choices.seeds)),
-                     fmt::arg("off", comment_mark), fmt::arg("members_min", members_min));
+                     fmt::arg("off", comment_mark), fmt::arg("members_min", members_min)) +
+         state_line;
 }
 
 void check_config_text(const std::string& text) {
@@ -128,7 +128,6 @@ void write_new_file(const std::string& path, const std::string& text) {
 }  // namespace
 
 std::optional<int> run_init_command(int argc, char** argv) {
-  namespace fs = std::filesystem;
   if (argc < 2 || std::string_view(argv[1]) != "init") return std::nullopt;
   CLI::App app("Writes a production configuration with new secrets. It overwrites nothing.",
                "gossamer init");
@@ -143,7 +142,7 @@ std::optional<int> run_init_command(int argc, char** argv) {
       ->check(CLI::Range(1, 10'000));
   app.add_option("--audience", choices.audience, "the aud of your tokens (gossamer)");
   app.add_option("--state-dir", choices.state_dir,
-                 "the folder for bans (gossamer-state beside the file)");
+                 "the folder for bans (one in the state folder of the user)");
   ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
@@ -157,10 +156,8 @@ std::optional<int> run_init_command(int argc, char** argv) {
   if (choices.node_count == 0) choices.node_count = std::max<std::size_t>(choices.seeds.size(), 1);
   if (choices.node_count < choices.seeds.size())
     throw std::invalid_argument("--nodes must be at least the number of hosts in --join");
-  choices.state_dir = fs::absolute(choices.state_dir.empty()
-                                       ? fs::path(choices.file).replace_filename("gossamer-state")
-                                       : fs::path(choices.state_dir))
-                          .lexically_normal();
+  if (!choices.state_dir.empty())
+    choices.state_dir = std::filesystem::absolute(choices.state_dir).lexically_normal();
   const std::string text = config_text(choices);
   check_config_text(text);
   write_new_file(choices.file, text);

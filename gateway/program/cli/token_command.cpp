@@ -82,7 +82,7 @@ int explain_token(std::string text, const backend::settings& settings) {
     fmt::print(
         "refused: {}: {}\nexpected: iss={} aud={} now={:.0f}\n", grant.error().code,
         grant.error().message, settings.auth_issuer.empty() ? "any" : to_json(settings.auth_issuer),
-        settings.auth_audience.empty() ? "any" : to_json(settings.auth_audience), wall_seconds());
+        settings.auth_audience.empty() ? "none" : to_json(settings.auth_audience), wall_seconds());
   }
   if (const std::string claims = tokens::unchecked_claims(text); !claims.empty())
     fmt::print("claims: {}\n", without_controls(claims));

@@ -4,6 +4,7 @@
 #include "gateway/program/config/config.hpp"
 
 #include "gateway/cluster/terms.hpp"
+#include "gateway/program/config/hidden_text.hpp"
 #include "gossamer/ascii.hpp"
 #include "runtime/base/plain_text.hpp"
 
@@ -23,6 +24,12 @@ const option* find(std::span<const option> options, std::string_view name) {
     return entry.name == name || (!name.empty() && alias_of(entry.name) == name);
   });
   return found == options.end() ? nullptr : &*found;
+}
+
+bool is_removed(std::string_view key) {
+  return std::ranges::any_of(removed_options, [key](std::string_view name) {
+    return key == name || (!key.empty() && key == alias_of(name));
+  });
 }
 
 problem unknown_key(std::string_view place, std::string_view key) {
@@ -97,6 +104,29 @@ std::vector<given_value> with_cookie_name(const std::vector<given_value>& values
   return entries;
 }
 
+std::optional<problem> assign(const option& definition, given_value entry) {
+  const auto is_placeholder = [](const std::string& text) {
+    return text.contains(secret_placeholder);
+  };
+  if (std::ranges::any_of(entry.values, is_placeholder)) {
+    return problem{fmt::format("{}: {}: --print-config has written {} here; give the real value",
+                               entry.place, entry.key, secret_placeholder)};
+  }
+  if (set_value(definition, entry.values)) return std::nullopt;
+  for (std::string& text : entry.values) text = without_secrets(entry.key, text);
+  return problem{entry.place + ": " + wrong_value(entry.key, definition, entry.values)};
+}
+
+void hide_secrets(const option& entry) {
+  const auto hide = [&entry](std::string& text) {
+    text = entry.allowed.is_secret && !text.empty() ? std::string(secret_placeholder)
+                                                    : without_secrets(entry.name, text);
+  };
+  if (auto* const* text = std::get_if<std::string*>(&entry.value)) hide(**text);
+  if (auto* const* list = std::get_if<std::vector<std::string>*>(&entry.value))
+    std::ranges::for_each(**list, hide);
+}
+
 }  // namespace
 
 std::string flag_of(std::string_view name) {
@@ -127,6 +157,10 @@ checked<std::vector<given_value>> read_file(std::string_view text, std::string_v
   std::vector<given_value> values;
   for (const auto& [key, node] : table) {
     const auto place = fmt::format("{}:{}", file_name, key.source().begin.line);
+    if (is_removed(key.str())) {
+      values.push_back({std::string(key.str()), {}, place});
+      continue;
+    }
     const auto* definition = find(known_options(), key.str());
     if (definition == nullptr) return unknown_key(place, key.str());
     auto texts = texts_of(node, definition->value);
@@ -160,6 +194,12 @@ std::vector<given_value> read_environment(lookup find) {
     if (!text) continue;
     values.push_back({entry.name, texts_in(*text, entry), variable});
   }
+  for (const std::string_view name : removed_options) {
+    for (const std::string_view key : {name, alias_of(name)}) {
+      if (!key.empty() && find(variable_of(key)))
+        values.push_back({std::string(key), {}, variable_of(key)});
+    }
+  }
   return values;
 }
 
@@ -168,15 +208,29 @@ std::optional<problem> effective_settings::apply(const std::vector<given_value>&
   auto next = values_;
   const auto options = all_options(next);
   for (const auto& entry : expanded) {
+    if (is_removed(entry.key)) continue;
     const auto* definition = find(options, entry.key);
     if (definition == nullptr) return unknown_key(entry.place, entry.key);
-    if (!set_value(*definition, entry.values)) {
-      return problem{entry.place + ": " + wrong_value(entry.key, *definition, entry.values)};
+    if (auto error = assign(*definition, entry)) return error;
+  }
+  for (const auto& entry : expanded) {
+    if (is_removed(entry.key)) {
+      removed_names_.push_back(fmt::format("{} ({})", entry.key, entry.place));
+    } else {
+      places_[entry.key] = entry.place;
     }
   }
-  for (const auto& entry : expanded) places_[entry.key] = entry.place;
   values_ = std::move(next);
+  set_defaults_of_app();
   return std::nullopt;
+}
+
+// Backend mode admits clients by their tokens, so it may be public. It confirms each join, so the
+// filter loses none of its events.
+void effective_settings::set_defaults_of_app() {
+  const bool is_backend = values_.app == "backend";
+  if (!is_given("host")) values_.host = is_backend ? all_addresses : settings().host;
+  if (!is_given("cluster_filter_by_room")) values_.server.cluster.filter_by_room = is_backend;
 }
 
 std::optional<problem> effective_settings::check() const {
@@ -192,7 +246,8 @@ std::optional<problem> effective_settings::check() const {
   // `host` and `port` may stand beside `listen` if they have their defaults, because --print-config
   // prints all three options, and its output must be a valid file.
   const settings defaults;
-  const bool has_host = values_.host != defaults.host;
+  const bool has_host =
+      values_.host != all_addresses && (values_.app == "backend" || values_.host != defaults.host);
   if (!values_.listen.empty() && (has_host || values_.port != defaults.port)) {
     const auto* ignored = has_host ? "host" : "port";
     return problem{fmt::format("{} ({}) and listen ({}): listen replaces host and port, give one",
@@ -213,13 +268,19 @@ std::string_view effective_settings::place_of(std::string_view name) const {
   return found == places_.end() ? std::string_view() : found->second;
 }
 
+std::string effective_settings::removal_notice() const {
+  if (removed_names_.empty()) return {};
+  return fmt::format("these options have been removed, and have no effect: {}",
+                     fmt::join(removed_names_, ", "));
+}
+
 std::string effective_settings::print() const {
   std::string output;
   auto copy = values_;
   for (const auto& entry : all_options(copy)) {
     const auto place = places_.find(entry.name);
-    const bool is_hidden = entry.allowed.is_secret && place != places_.end();
-    std::string value = is_hidden ? "\"(secret)\"" : toml_text(entry.value);
+    hide_secrets(entry);
+    std::string value = toml_text(entry.value);
     if (entry.allowed.is_text_or_list) {
       const auto& texts = *std::get<std::vector<std::string>*>(entry.value);
       if (texts.size() <= 1) value = in_quotes(texts.empty() ? "" : texts.front());

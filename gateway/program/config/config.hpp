@@ -14,6 +14,7 @@
 #include "gateway/server/option_table.hpp"
 #include "gossamer/admin_ui.hpp"
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -25,7 +26,15 @@
 
 namespace gossamer::config {
 
-/// All settings of the program.
+inline constexpr const char* all_addresses = "::";
+
+/// The options that earlier releases had. A file, a variable or a flag may name them, without any
+/// effect.
+inline constexpr auto removed_options = std::to_array<std::string_view>(
+    {"cluster_legacy_links", "connection_state_recovery_revoke_when_away",
+     "connection_state_recovery_skip_middlewares"});
+
+/// All settings of the program. The defaults here are those of the chat.
 struct settings {
   /// Options of the server. Groups such as `cookie` have values here even if they are off.
   options server{.connection_state_recovery = connection_state_recovery_options{},
@@ -40,7 +49,7 @@ struct settings {
   std::vector<std::string> cors_origins;
   bool cors_credentials = false;
 
-  std::string host = "::";
+  std::string host = "127.0.0.1";  // The chat has no login.
   int port = 3000;
   std::vector<std::string> listen;
   std::string unix_mode;  // The permissions of Unix sockets, in octal digits.
@@ -131,15 +140,20 @@ class effective_settings {
   /// Returns the source of an option's value, as in `given_value::place`. It is empty for a
   /// default.
   [[nodiscard]] std::string_view place_of(std::string_view name) const;
-  /// Returns a TOML file with all options, and the source of each value in a comment.
+  /// Returns a sentence that lists the `removed_options` that the sources name, or an empty text.
+  [[nodiscard]] std::string removal_notice() const;
+  /// Returns a TOML file with all options, and the source of each value in a comment. Secrets are
+  /// replaced by a placeholder, which `apply` refuses.
   [[nodiscard]] std::string print() const;
 
  private:
   [[nodiscard]] std::optional<problem> check_app() const;
+  void set_defaults_of_app();
 
   settings values_;
   /// Maps an option's name to the source of its value.
   std::map<std::string, std::string, std::less<>> places_;
+  std::vector<std::string> removed_names_;  // Each has its place in parentheses.
 };
 
 }  // namespace gossamer::config

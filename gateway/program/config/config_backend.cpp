@@ -1,5 +1,6 @@
 // The options of `--app backend`, in which gossamer serves the clients of the operator's own HTTP
 // backend.
+#include "gateway/outbound/url.hpp"
 #include "gateway/program/backend/grant.hpp"
 #include "gateway/program/config/config.hpp"
 #include "runtime/base/room_pattern.hpp"
@@ -28,6 +29,11 @@ constexpr allowed_values bearer_key{
     .accepts = [](std::string_view text) { return text.empty() || backend::is_api_key(text); },
     .is_secret = true};
 constexpr allowed_values secrets_file{.words = "a file with one on each line"};
+// An error names a file that cannot be read, so a mistyped URL must not pass as a file.
+constexpr allowed_values key_source{.words = "a JWKS or PEM file, or the https URL of a JWKS",
+                                    .accepts = [](std::string_view text) {
+                                      return outbound::is_url(text) || !text.contains("://");
+                                    }};
 constexpr allowed_values any_text{.words = "a text"};
 constexpr allowed_values room_patterns{.words = "names of 1 to 255 bytes, or prefixes as team:*",
                                        .accepts = [](std::string_view text) {
@@ -69,15 +75,13 @@ std::vector<option> options_of_access(backend::settings& config) {
       {"auth_secret", &config.auth_secret, token_secret,
        "the key of HS256, HS384 and HS512 tokens"},
       {"auth_secret_file", &config.auth_secret_file, secrets_file, "keys of such tokens"},
-      {"auth_jwks",
-       &config.auth_jwks,
-       {.words = "a JWKS or PEM file, or the https URL of a JWKS"},
-       "the public keys of tokens"},
+      {"auth_jwks", &config.auth_jwks, key_source, "the public keys of tokens"},
       {"auth_issuer", &config.auth_issuer, any_text, "the iss that tokens must have"},
       {"auth_audience",
        &config.auth_audience,
        {.words = "a text, or several: repeat the flag", .is_text_or_list = true},
-       "tokens must have one of these in aud, or without that in client_id or azp"},
+       "tokens must have one of these in aud, or without that in client_id or azp; if it is "
+       "empty, they must have no aud"},
       {"auth_user_claim", &config.auth_user_claim, any_text, "the claim that names the user"},
       {"auth_anonymous", &config.auth_anonymous, {}, "admit clients without a user"},
       {"join_rooms", &config.join_rooms, room_patterns, "rooms that every client may join"},

@@ -36,13 +36,13 @@ std::size_t distance(std::string_view from, std::string_view to) {
 }
 
 bool is_known(std::string_view variable) {
-  const auto options = known_options();
+  const auto is_its_name = [variable](std::string_view name) {
+    const auto alias = alias_of(name);
+    return variable_of(name) == variable || (!alias.empty() && variable_of(alias) == variable);
+  };
   return variable == "GOSSAMER_CONFIG" || variable.starts_with("GOSSAMER_INTERNAL_") ||
-         std::any_of(options.begin(), options.end(), [&](const option& entry) {
-           const auto alias = alias_of(entry.name);
-           return variable_of(entry.name) == variable ||
-                  (!alias.empty() && variable_of(alias) == variable);
-         });
+         std::ranges::any_of(known_options(), is_its_name, &option::name) ||
+         std::ranges::any_of(removed_options, is_its_name);
 }
 
 }  // namespace

@@ -1,14 +1,14 @@
-// Chooses the names, ports, secret and environment of the nodes that `gossamer cluster` starts.
+// Chooses the names, ports and environment of the nodes that `gossamer cluster` starts.
 #include "gateway/program/supervisor/launch_plan.hpp"
 
 #include "gateway/http/socket_address.hpp"
-#include "runtime/base/random.hpp"
 #include "runtime/base/unique_fd.hpp"
 #include "runtime/membership/record.hpp"
 
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>
@@ -136,6 +136,11 @@ bool reservations::take(std::uint16_t number, const std::string& host) const {
   return !file_ || ::fcntl(file_.get(), F_OFD_SETLK, &lock) == 0;
 }
 
+bool reservations::take_notice(const std::string& text) const {
+  std::error_code ignored;
+  return take(0, std::filesystem::current_path(ignored).string() + "\n" + text);
+}
+
 config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host, std::uint16_t first,
                                                        std::size_t count, bool is_exact,
                                                        const reservations* reserved_ports) {
@@ -164,24 +169,6 @@ std::optional<problem> check_secret_file(const std::string& path) {
   }
   if ((status.st_mode & (S_IWGRP | S_IRWXO)) == 0) return std::nullopt;
   return problem{fmt::format("secret file {}: others may use it: chmod 600 {}", path, path)};
-}
-
-config::checked<std::string> own_secret_file(const std::string& folder) {
-  const auto path = folder + "/secret";
-  const unique_fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, only_owner));
-  if (!file && errno != EEXIST) {
-    return problem{fmt::format("cannot make the secret file {}: {}", path, std::strerror(errno))};
-  }
-  if (file) {
-    kernel_random random;
-    const auto secret = fmt::format("{:016x}{:016x}{:016x}{:016x}\n", random.next(), random.next(),
-                                    random.next(), random.next());
-    if (::write(file.get(), secret.data(), secret.size()) != static_cast<ssize_t>(secret.size())) {
-      return problem{fmt::format("cannot write the secret file {}", path)};
-    }
-  }
-  if (auto error = check_secret_file(path)) return *error;
-  return path;
 }
 
 }  // namespace gossamer::supervisor

@@ -19,7 +19,7 @@ struct launch_options {
   std::size_t nodes = 3;
   /// The nodes are NAME1, NAME2 and so on. Empty means `node`, if no other cluster has that name.
   std::string name;
-  std::string host = "::";
+  std::string host = config::all_addresses;
   std::uint16_t port = 3000;
   std::uint16_t node_ports = 0;  // The first node's own port for clients. With 0, no node has one.
   std::string cluster_host = "127.0.0.1";
@@ -47,11 +47,13 @@ struct launch_options {
   bool serves_ops = true;   // If false, no node has an operators' port.
   bool has_secret = false;  // True if the nodes have a secret even without `secret_file`.
   bool has_join_time = false;
+  bool has_host = false;                 // False if `host` is a default.
   bool has_label = false;                // True if the nodes have a label even without `label`.
   bool has_only_seeds_of_nodes = false;  // True if all of `join` came after `--`.
   std::vector<std::string> warnings;
-  std::string advertise;  // This host's address for other hosts. Empty means `cluster_host`.
-  std::string state_dir;  // The first node's state folder. The other nodes get subfolders.
+  std::string removal_notice;  // See `config::effective_settings::removal_notice`.
+  std::string advertise;       // This host's address for other hosts. Empty means `cluster_host`.
+  std::string state_dir;       // The first node's state folder. The other nodes get subfolders.
   /// Follows the address in the nodes' names; see `name_suffix_of`.
   std::string name_suffix;
 
@@ -110,6 +112,9 @@ class reservations {
   explicit reservations(const std::string& folder);
   /// Reserves a number on an address. Returns false if another process has reserved it there.
   [[nodiscard]] bool take(std::uint16_t number, const std::string& host = "127.0.0.1") const;
+  /// Reserves the printing of a notice. Returns false if a running process with the same working
+  /// folder has reserved it, as the supervisor or another worker of the same application has.
+  [[nodiscard]] bool take_notice(const std::string& text) const;
 
  private:
   unique_fd file_;
@@ -120,10 +125,6 @@ class reservations {
 [[nodiscard]] config::checked<std::vector<std::uint16_t>> free_ports(
     const std::string& host, std::uint16_t first, std::size_t count, bool is_exact,
     const reservations* reserved_ports);
-/// Returns the path of the secret file in this private folder. Makes the file, readable by this
-/// user only, if it does not exist.
-/// Errors: the file cannot be written, or other users may read it.
-[[nodiscard]] config::checked<std::string> own_secret_file(const std::string& folder);
 /// Returns a problem if the file is missing, its group may write it, or other users may use it.
 [[nodiscard]] std::optional<config::problem> check_secret_file(const std::string& path);
 

@@ -154,7 +154,9 @@ std::optional<problem> adopt_settings(launch_options& options,
   if (node_config.is_given("cluster_spare_listen")) {
     return refusal(node_config, "cluster_spare_listen", "the launcher sets it: give --spare-port");
   }
-  if (node_config.is_given("host") && !has_flag("--host")) options.host = node_config.values().host;
+  options.has_host = node_config.is_given("host") || has_flag("--host");
+  options.removal_notice = node_config.removal_notice();
+  if (!options.removal_notice.empty()) options.warnings.push_back(options.removal_notice);
   if (node_config.is_given("port") && !has_flag("--port")) {
     options.port = static_cast<std::uint16_t>(node_config.values().port);
   }

@@ -14,7 +14,7 @@ import { Deployment, close, comeBack, equip, goAway, recovery } from './deployme
 import { barrier, each, staged, websocket } from './lib.mjs';
 
 const startCommand = (stage, name, ...args) =>
-  stage.spawn([program, name, '--dir', `${stage.folder}/gossamer-${process.getuid()}`, ...args], { name });
+  stage.spawn([program, name, '--dir', `${stage.folder}/gossamer-${process.getuid()}`, ...args], { name, cwd: stage.folder });
 
 /** Returns the exit code and the output in one text. */
 async function emit(stage, ...args) {
@@ -65,6 +65,37 @@ describe('operators', { concurrency: 2 }, () => {
     const [, otherName] = new RegExp(`--node (\\S+) .*:${other.port}`).exec(refusal);
     assert.equal(await emit(stage, '--node', otherName, '--nsp', '/typo', 'x'),
       '1 gossamer: the application has no such namespace');
+  }));
+
+  it('gossamer emit reaches the application of the current folder, and no other one', staged(async (stage) => {
+    const [shop, blog, idle] = ['shop', 'blog', 'idle'].map((name) => `${stage.folder}/${name}`);
+    for (const folder of [shop, blog, idle]) {
+      fs.mkdirSync(folder);
+      fs.writeFileSync(`${folder}/package.json`, '{}');
+    }
+    async function clientIn(cwd) {
+      const app = await stage.launchApp({}, {}, { cwd });
+      await app.listening();
+      return app.client(websocket);
+    }
+    async function emitIn(cwd, value) {
+      const env = { GOSSAMER_CLUSTER_CONTROL_DIR: `${stage.folder}/gossamer-${process.getuid()}` };
+      const command = stage.spawn([program, 'emit', 'news', `[${value}]`], { name: 'emit', cwd, env });
+      await command.waitFor(() => command.exit, 'the exit');
+      return `${command.exit.code} ${command.output.trim()}`;
+    }
+    const shopper = await clientIn(shop);
+    assert.match(await emitIn(idle, 0), /^2 gossamer: no application runs in this folder.*--node /s);
+    const reader = await clientIn(blog);
+    assert.deepEqual([await emitIn(shop, 1), await emitIn(blog, 2)], ['0 sent to 1 socket', '0 sent to 1 socket']);
+    await shopper.gets('news', [1]);
+    await reader.gets('news', [2]);
+  }));
+
+  it('the workers name a removed option once', staged(async (stage) => {
+    const app = await stage.app({ workers: 2 }, { GOSSAMER_RECOVERY_REVOKE_WHEN_AWAY: 'false' });
+    const notices = await app.process.waitFor(() => app.process.output.match(/have been removed.*REVOKE_WHEN_AWAY/g), 'the notice');
+    assert.equal(notices.length, 1);
   }));
 
   it('gossamer emit still reaches a native server beside a single process', staged(async (stage) => {

@@ -82,7 +82,7 @@ TEST(Config, PrefersFlagsToTheEnvironmentAndTheEnvironmentToTheFile) {
   EXPECT_THAT(shown, testing::ContainsRegex("port = 3 +# --port\n"));
   EXPECT_THAT(shown, testing::ContainsRegex("lanes = 2 +# GOSSAMER_LANES\n"));
   EXPECT_THAT(shown, testing::ContainsRegex("path = \"/a\" +# a.toml:3\n"));
-  EXPECT_THAT(shown, testing::ContainsRegex("host = \"::\" +# default\n"));
+  EXPECT_THAT(shown, testing::ContainsRegex("host = \"127.0.0.1\" +# default\n"));
 }
 
 TEST(Config, ReadsBackWhatItPrints) {
@@ -218,7 +218,7 @@ TEST(Config, ReadsAddresses) {
 TEST(Config, PrefersAddressesToHostAndPort) {
   effective_settings config;
   ASSERT_EQ(apply_flag(config, "port", {"81"}), std::nullopt);
-  EXPECT_EQ(addresses(config.values()), (std::vector<address>{{"::", 81}}));
+  EXPECT_EQ(addresses(config.values()), (std::vector<address>{{"127.0.0.1", 81}}));
   ASSERT_EQ(apply_flag(config, "listen", {"127.0.0.1:1", "[::1]:2"}), std::nullopt);
   EXPECT_EQ(addresses(config.values()), (std::vector<address>{{"127.0.0.1", 1}, {"::1", 2}}));
   EXPECT_EQ(complaint_about("listen = ['127.0.0.1']\n"),

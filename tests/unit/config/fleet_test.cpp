@@ -600,26 +600,14 @@ TEST(LaunchPlan, FindsFreePorts) {
   EXPECT_THAT(std::get<config::problem>(wrong).text, StartsWith("192.0.2.1:20000 cannot be used"));
 }
 
-TEST(LaunchPlan, MakesASecretOnceThatOthersCannotRead) {
-  const auto folder = testing::TempDir() + "gossamer-secret-" + std::to_string(::getpid());
-  ASSERT_EQ(::mkdir(folder.c_str(), S_IRWXU), 0);
-  const auto text_of = [](const std::string& path) {
-    std::string text;
-    std::getline(std::ifstream(path), text);
-    return text;
-  };
-  const auto path = std::get<std::string>(own_secret_file(folder));
-  const auto secret = text_of(path);
-  EXPECT_EQ(secret.size(), 64U);
-  EXPECT_EQ(std::get<std::string>(own_secret_file(folder)), path);
-  EXPECT_EQ(text_of(path), secret);
+TEST(LaunchPlan, RefusesASecretFileThatOthersCanRead) {
+  const auto path = testing::TempDir() + "gossamer-secret-" + std::to_string(::getpid());
+  std::ofstream(path) << "the secret of a cluster";
   ASSERT_EQ(::chmod(path.c_str(), 0440), 0);
   EXPECT_FALSE(check_secret_file(path));
   ASSERT_EQ(::chmod(path.c_str(), 0644), 0);
-  EXPECT_THAT(std::get<config::problem>(own_secret_file(folder)).text,
-              HasSubstr("others may use it: chmod 600"));
+  EXPECT_THAT(check_secret_file(path).value().text, HasSubstr("others may use it: chmod 600"));
   ::unlink(path.c_str());
-  ::rmdir(folder.c_str());
 }
 
 TEST(Screen, ShowsTheNodesInColumns) {

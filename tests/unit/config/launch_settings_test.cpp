@@ -87,12 +87,10 @@ TEST(Secret, IsTheSameHoweverItWasSaved) {
   std::string utf16 = "\xff\xfe";
   for (const char c : secret + "\r\n") (utf16 += c) += '\0';
   for (const auto& saved : {secret + "\r\n\r\n", "\xef\xbb\xbf" + secret, "\n " + secret, utf16}) {
-    EXPECT_EQ(detail::secret_in_file(saved).value, secret);
+    EXPECT_EQ(detail::secret_in_file(saved), secret);
   }
-  EXPECT_EQ(detail::secret_in_option(secret + "\n").value, secret);
-  EXPECT_EQ(detail::secret_in_option(secret + "\n").as_in_old_releases, secret + "\n");
-  EXPECT_EQ(detail::secret_in_file(" " + secret + "\n").as_in_old_releases, " " + secret);
-  EXPECT_EQ(detail::secret_in_option("0123456789abcde\n").value, "0123456789abcde\n");
+  EXPECT_EQ(detail::secret_in_option(secret + "\n"), secret);
+  EXPECT_EQ(detail::secret_in_option("0123456789abcde\n"), "0123456789abcde\n");
 }
 
 TEST(Secret, OfSeveralLinesHasBothLineEnds) {

@@ -1,0 +1,172 @@
+#include "gateway/program/config/state_folder.hpp"
+
+#include "gateway/program/backend/crypto.hpp"
+#include "gateway/server/environment.hpp"
+#include "runtime/base/small_file.hpp"
+#include "runtime/base/unique_fd.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <pwd.h>
+#include <stdexcept>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <system_error>
+#include <unistd.h>
+
+namespace gossamer::config {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string named_folder(const settings& config) {
+  if (!config.server.cluster.state_dir.empty()) return config.server.cluster.state_dir;
+  // systemd separates several folders by colons.
+  const std::string folders = detail::environment_value("STATE_DIRECTORY").value_or("");
+  return folders.substr(0, folders.find(':'));
+}
+
+fs::path home_folder() {
+  if (fs::path home = detail::environment_value("HOME").value_or(""); home.is_absolute())
+    return home;
+  passwd entry{};
+  passwd* user = nullptr;
+  std::array<char, 16'384> texts{};
+  (void)::getpwuid_r(::geteuid(), &entry, texts.data(), texts.size(), &user);
+  return user == nullptr ? "" : user->pw_dir;
+}
+
+fs::path folder_of_backends() {
+  const fs::path state = detail::environment_value("XDG_STATE_HOME").value_or("");
+  if (state.is_absolute()) return state / "gossamer/backends";
+  const fs::path home = home_folder();
+  return home.is_absolute() ? home / ".local/state/gossamer/backends" : "";
+}
+
+// Returns the configuration's file, or else the working folder. Symbolic links stay unresolved,
+// because a link such as `current` leads to another folder with each release.
+std::string place_of_configuration(const std::string& file) {
+  std::error_code ignored;
+  fs::path folder = detail::environment_value("PWD").value_or("");
+  if (!folder.is_absolute() || !fs::equivalent(folder, ".", ignored))
+    folder = fs::current_path(ignored);
+  return (fs::is_regular_file(file, ignored) ? folder / file : folder).lexically_normal();
+}
+
+std::vector<std::string> identifying_secrets(const backend::settings& config) {
+  // A pipe can be read only once, and the application needs its content.
+  const auto unless_pipe = [](const std::string& file) {
+    std::error_code ignored;
+    return fs::is_regular_file(file, ignored) ? file : "";
+  };
+  backend::settings sources;
+  sources.auth_secret = config.auth_secret;
+  sources.auth_secret_file = unless_pipe(config.auth_secret_file);
+  sources.api_key = config.api_key;
+  sources.api_key_file = unless_pipe(config.api_key_file);
+  const backend::secrets loaded = backend::load_secrets(sources);
+  return loaded.tokens.empty() ? loaded.api_keys : loaded.tokens;
+}
+
+// The marks of secrets come first, because several applications may be started in one folder.
+std::vector<std::string> marks_of(const backend::settings& config, const node_start& start) {
+  auto traits = identifying_secrets(config);
+  traits.push_back(place_of_configuration(start.config_file));
+  auto audiences = config.auth_audience;
+  if (audiences.empty()) audiences.emplace_back();
+  const std::string host = start.clients.host == "0.0.0.0" ? "::" : start.clients.host;
+  std::vector<std::string> marks;
+  for (const std::string& trait : traits) {
+    for (const std::string& audience : audiences) {
+      const backend::digest digest =
+          backend::sha256(fmt::format("{}\n{}\n{}\n{}", host, start.clients.port, audience, trait));
+      marks.push_back(fmt::format("{:02x}", fmt::join(std::span(digest).first(8), "")));
+    }
+  }
+  return marks;
+}
+
+// Returns the folder of the first known mark, or else a new one, and leads all marks to it.
+fs::path folder_with_marks(const fs::path& root, const std::vector<std::string>& marks,
+                           std::uint16_t port) {
+  const fs::path links = root / "marks";
+  const auto known_mark = std::ranges::find_if(
+      marks, [&links](const std::string& mark) { return fs::exists(links / mark); });
+  const fs::path name = known_mark == marks.end()
+                            ? fs::path(fmt::format("{}-{}", port, marks.front()))
+                            : fs::read_symlink(links / *known_mark).filename();
+  fs::create_directories(root / name);
+  fs::create_directories(links);
+  for (const std::string& mark : marks) {
+    if (std::error_code ignored; fs::equivalent(links / mark, root / name, ignored)) continue;
+    fs::remove(links / mark);
+    fs::create_directory_symlink(".." / name, links / mark);
+  }
+  return root / name;
+}
+
+// The lists are moved, so that a later application on this port does not get them too.
+void move_lists(const fs::path& source, const fs::path& target) {
+  struct stat status {};
+  if (::lstat(source.c_str(), &status) != 0 || status.st_uid != ::geteuid()) return;
+  for (const char* const name : {"revocations", "room-revocations"}) {
+    if (!fs::exists(source / name) || fs::exists(target / name)) continue;
+    const auto content = read_whole_file(source / name);
+    const auto saved = content ? replace_file(target / name, *content) : content.error();
+    if (!saved) throw std::runtime_error((source / name).string() + ": " + saved.error().message());
+    fs::remove(source / name);
+  }
+}
+
+std::string open_own_folder(const backend::settings& config, const node_start& start,
+                            const std::string& folder_of_0_8) {
+  if (start.clients.port == 0 && !start.clients.host.starts_with("unix:"))
+    throw std::runtime_error("port 0 does not tell this application from others");
+  const fs::path root = folder_of_backends();
+  if (root.empty()) throw std::runtime_error("this user has no home folder");
+  if (fs::create_directories(root)) fs::permissions(root, fs::perms::owner_all);
+  // The nodes of a supervisor start together.
+  const unique_fd lock(
+      ::open((root / "lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  if (!lock || ::flock(lock.get(), LOCK_EX) != 0)
+    throw std::system_error(errno, std::generic_category(), root);
+  const fs::path folder = folder_with_marks(root, marks_of(config, start), start.clients.port);
+  if (!folder_of_0_8.empty()) move_lists(folder_of_0_8, folder);
+  return folder;
+}
+
+}  // namespace
+
+std::string state_root(const settings& config) {
+  const std::string folder = named_folder(config);
+  return folder.empty() ? folder_of_backends().string() : folder;
+}
+
+std::string open_state_folder(const settings& config, const node_start& start, const logger& log) {
+  const std::string folder_of_0_8 =
+      start.control_folder.empty()
+          ? ""
+          : fmt::format("{}/state-{}", start.control_folder, start.clients.port);
+  std::string folder = named_folder(config);
+  try {
+    // A supervisor of 0.8 names its folder in STATE_DIRECTORY, but a reboot may clear that.
+    if (folder.empty() || folder == folder_of_0_8)
+      folder = open_own_folder(config.backend, start, folder_of_0_8);
+    fs::create_directories(folder);
+    if (::access(folder.c_str(), W_OK) != 0)
+      throw std::system_error(errno, std::generic_category(), folder);
+    log.info("revocations dir={}", folder);
+  } catch (const std::runtime_error& error) {
+    // A store keeps the lists too.
+    if (!config.has_store() || !folder.empty())
+      log.warn("revocations will not survive a restart: {}; set cluster_state_dir", error.what());
+  }
+  return folder;
+}
+
+}  // namespace gossamer::config

@@ -1,0 +1,37 @@
+// Chooses the folder in which backend mode saves its revocations and bars.
+//
+// `cluster_state_dir` or STATE_DIRECTORY names that folder. Otherwise each application has its own
+// below the user's state folder, and finds it again by its *marks*. A mark is a digest of the
+// clients' address, an audience, and either a secret or the place of the configuration. One known
+// mark suffices, so an application may change its secrets or move, but not both in one start.
+//
+//     ~/.local/state/gossamer/backends/3000-MARK/       the lists; all nodes of a host share them
+//     ~/.local/state/gossamer/backends/marks/MARK       a symbolic link to such a folder
+#pragma once
+
+#include "gateway/program/config/config.hpp"
+#include "gossamer/log.hpp"
+
+#include <string>
+
+namespace gossamer::config {
+
+/// Returns the folder that the lists are saved in or below. It is empty if the user has no home.
+[[nodiscard]] std::string state_root(const settings& config);
+
+/// How a node has been started.
+struct node_start {
+  address clients;          // Where its clients connect.
+  std::string config_file;  // Empty if it has none.
+  /// The control folder of its supervisor, in which a supervisor of 0.8 keeps the lists. Empty for
+  /// a node without a passed socket.
+  std::string control_folder;
+};
+
+/// Makes the folder of the lists, and returns it.
+/// Errors: logs that the lists cannot be saved. The result is then empty, unless the operator has
+/// named the folder. Throws std::invalid_argument for a bad file of secrets.
+[[nodiscard]] std::string open_state_folder(const settings& config, const node_start& start,
+                                            const logger& log);
+
+}  // namespace gossamer::config
