@@ -1,40 +1,108 @@
 #include "gateway/cluster/secret.hpp"
 
+#include "gateway/control/control_socket.hpp"
 #include "runtime/base/plain_text.hpp"
+#include "runtime/base/random.hpp"
 #include "runtime/base/small_file.hpp"
+#include "runtime/base/unique_fd.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 
+#include <cerrno>
+#include <cstdlib>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 namespace gossamer::detail {
 namespace {
 
-secret_text secret_in(std::string_view saved, std::string_view as_in_old_releases) {
-  secret_text secret{std::string(stripped(plain_text(saved))), std::string(as_in_old_releases)};
-  // A secret that is long enough only with its blanks keeps them.
-  if (secret.value.size() < links::secret_bytes_min) secret.value = as_in_old_releases;
-  return secret;
+/// A secret that is long enough only with its blanks keeps them.
+std::string secret_in(std::string_view saved, std::string_view with_blanks) {
+  std::string secret(stripped(plain_text(saved)));
+  return secret.size() < links::secret_bytes_min ? std::string(with_blanks) : secret;
+}
+
+std::string random_secret() {
+  kernel_random random;
+  return fmt::format("{:016x}{:016x}{:016x}{:016x}\n", random.next(), random.next(), random.next(),
+                     random.next());
+}
+
+/// Makes a file for this user alone, unless another process is faster.
+error_code publish_secret(const std::string& path, std::string_view secret) {
+  std::string draft = path + ".XXXXXX";
+  const unique_fd file(::mkostemp(draft.data(), O_CLOEXEC));
+  if (!file) return last_error();
+  errno = ENOSPC;  // A short write sets no error.
+  const bool is_published =
+      ::write(file.get(), secret.data(), secret.size()) == std::ssize(secret) &&
+      ::fsync(file.get()) == 0 && (::link(draft.c_str(), path.c_str()) == 0 || errno == EEXIST);
+  const error_code error = is_published ? error_code() : last_error();
+  (void)::unlink(draft.c_str());
+  return error;
 }
 
 }  // namespace
 
-secret_text secret_in_option(std::string_view text) {
+std::string secret_in_option(std::string_view text) {
   return secret_in(text, text);
 }
 
-secret_text secret_in_file(std::string_view content) {
+std::string secret_in_file(std::string_view content) {
   return secret_in(content, content.substr(0, content.find_last_not_of(" \t\r\n") + 1));
 }
 
-net::checked<secret_text> read_secret(const std::string& path) {
+net::checked<std::string> read_secret(const std::string& path) {
   const auto text = read_small_file(path, secret_file_bytes_max);
   if (!text) {
     return net::setup_error{fmt::format("{}: {}", path, text.error().message()), text.error()};
   }
   auto secret = secret_in_file(*text);
-  if (secret.value.size() >= links::secret_bytes_min) return secret;
+  if (secret.size() >= links::secret_bytes_min) return {boost::system::in_place_value, secret};
   return net::setup_error{fmt::format("{}: must have a secret of at least {} bytes, but has {}",
-                                      path, links::secret_bytes_min, secret.value.size())};
+                                      path, links::secret_bytes_min, secret.size())};
+}
+
+net::checked<std::string> own_secret_file(const std::string& folder,
+                                          std::string_view known_secret) {
+  const std::string path = folder + "/secret";
+  struct stat status {};
+  if (::lstat(path.c_str(), &status) != 0) {
+    error_code error =
+        publish_secret(path, known_secret.empty() ? random_secret() : std::string(known_secret));
+    if (!error && ::lstat(path.c_str(), &status) != 0) error = last_error();
+    if (error) {
+      return net::setup_error{
+          fmt::format("cannot make the secret file {}: {}", path, error.message()), error};
+    }
+  }
+  if (S_ISREG(status.st_mode) && status.st_uid == ::geteuid() &&
+      (status.st_mode & (S_IRWXG | S_IRWXO)) == 0)
+    return {boost::system::in_place_value, path};
+  return net::setup_error{
+      fmt::format("{} must be an ordinary file that only this user can read and change", path)};
+}
+
+std::string user_secret::usual_folder() {
+  // Unlike /tmp, /dev/shm is writable in a read-only container, and systemd's services share it.
+  const char* const parent = ::access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
+  return fmt::format("{}/gossamer-{}", parent, ::geteuid());
+}
+
+std::optional<net::setup_error> user_secret::update(membership::key_ring& keys) {
+  if (const auto problem = control::make_private_folder(folder_)) return net::setup_error{*problem};
+  const auto path = own_secret_file(folder_, secret_);
+  if (!path) return path.error();
+  const auto secret = read_secret(*path);
+  if (!secret) return secret.error();
+  if (*secret == secret_) return std::nullopt;
+  const auto key = links::cluster_key(*secret);
+  if (const auto added = keys.add(key); !added)
+    return net::setup_error{fmt::format("{}: {}", *path, added.error().message())};
+  (void)keys.use(key);
+  secret_ = *secret;
+  return std::nullopt;
 }
 
 }  // namespace gossamer::detail

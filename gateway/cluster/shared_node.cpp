@@ -137,7 +137,8 @@ result<void> shared_node::start() {
   const std::lock_guard lock(starting_);
   if (is_ending()) return make_error_code(errc::server_stopped);
   if (started_) return {};
-  auto settings = settings_of(options_);
+  if (!network_.make_network && !has_own_secret(options_)) user_secret_.emplace();
+  auto settings = settings_of(options_, user_secret_ ? &*user_secret_ : nullptr);
   std::optional<setup_error> error;
   if (settings) {
     settings->only_emits = only_emits_;
@@ -190,7 +191,7 @@ void shared_node::open(node::cluster_settings settings, outcome& done) {
   if (sockets_ != nullptr) {
     lanes_.options().log.info(
         "cluster: node {} listens on {}{}", self.name, self.endpoint.text(),
-        sockets_->keys().empty() ? ", for this machine only: it has no secret" : "");
+        user_secret_ ? ", with this user's secret in " + user_secret_->folder() : "");
   }
   flush();
   done.set_value(std::nullopt);
@@ -400,7 +401,16 @@ void shared_node::flush() {
   if (goodbye_) say_goodbye_when_idle();
 }
 
+void shared_node::follow_user_secret() {
+  if (sockets_ == nullptr || !user_secret_) return;
+  const auto error = user_secret_->update(sockets_->keys());
+  if (error && !has_warned_of_secret_)
+    lanes_.options().log.warn("cluster: new nodes may be unable to join: {}", error->text);
+  has_warned_of_secret_ = error.has_value();
+}
+
 void shared_node::on_timer(time_point) {
+  follow_user_secret();
   flush();
 }
 

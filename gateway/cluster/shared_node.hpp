@@ -12,6 +12,7 @@
 #pragma once
 
 #include "actors/remote/remote_actors.hpp"
+#include "gateway/cluster/secret.hpp"
 #include "gateway/control/control_socket.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/options.hpp"
@@ -113,6 +114,7 @@ class shared_node final : private timer,
   void on_message(const cluster::receipt& receipt, cluster::message&& message);
   void notify_actors(const membership::notice& notice);
   void say_goodbye_when_idle();
+  void follow_user_secret();
   void flush() override;
   void on_timer(time_point now) override;
 
@@ -131,6 +133,8 @@ class shared_node final : private timer,
   // Only the service lane uses the following fields.
   std::unique_ptr<node::cluster_node> node_;
   node::socket_network* sockets_ = nullptr;  // The network of `node_`, or null in the test kit.
+  std::optional<user_secret> user_secret_;   // `start` sets it if the sockets have no other secret.
+  bool has_warned_of_secret_ = false;
   struct goodbye {
     time_point deadline;
     std::function<void()> done;

@@ -1,8 +1,7 @@
 // Turns the operator's cluster options into addresses, keys and timings, and refuses combinations
-// that cannot work or would expose a node without a secret.
+// that cannot work or need a secret that other machines know.
 #include "gateway/cluster/terms.hpp"
 
-#include "gateway/cluster/secret.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 
@@ -29,7 +28,7 @@ bool is_local(const std::string& listen) {
 
 std::optional<setup_error> add_keys(const cluster_options& options,
                                     node::cluster_settings& settings) {
-  std::vector<secret_text> secrets;
+  std::vector<std::string> secrets;
   if (!options.secret.empty()) secrets.push_back(secret_in_option(options.secret));
   auto files = options.key_files;
   if (!options.secret_file.empty()) files.insert(files.begin(), options.secret_file);
@@ -39,19 +38,16 @@ std::optional<setup_error> add_keys(const cluster_options& options,
     secrets.push_back(*secret);
   }
   for (const auto& secret : secrets) {
-    const auto added = settings.keys.add(links::cluster_key(secret.value));
+    const auto added = settings.keys.add(links::cluster_key(secret));
     if (!added) return setup_error{added.error().message()};
   }
   for (const auto& secret : secrets) {
-    // A secret is accepted with either kind of line end. The node still encrypts with the secret as
-    // it was saved, because a node of release 0.3 accepts only that form.
-    for (const auto& variant : with_other_line_ends(secret.value)) {
+    // A secret is accepted with either kind of line end. The node encrypts with the secret as it
+    // was saved.
+    for (const auto& variant : with_other_line_ends(secret)) {
       if (const auto added = settings.keys.add(links::cluster_key(variant)); !added)
         break;  // The key ring is full.
     }
-    if (!options.legacy_links || secret.as_in_old_releases == secret.value) continue;
-    const auto key = links::cluster_key(secret.as_in_old_releases);
-    if (settings.keys.add(key)) settings.legacy_keys[links::cluster_key(secret.value)] = key;
   }
   return std::nullopt;
 }
@@ -59,7 +55,7 @@ std::optional<setup_error> add_keys(const cluster_options& options,
 }  // namespace
 
 std::optional<std::string> contradiction_in(const cluster_options& options) {
-  const bool has_secret = !options.secret.empty() || !options.secret_file.empty();
+  const bool has_secret = has_own_secret(options);
   if (!options.secret.empty() && !options.secret_file.empty()) {
     return "cluster.secret and cluster.secret_file: must not be given both";
   }
@@ -90,11 +86,18 @@ cluster::link_settings link_settings_of(const cluster_options& options) {
   return settings;
 }
 
-net::checked<node::cluster_settings> settings_of(const cluster_options& options) {
+net::checked<node::cluster_settings> settings_of(const cluster_options& options,
+                                                 user_secret* fallback) {
   node::cluster_settings settings;
   const auto listen = net::parse_host_and_port(options.listen);
   if (!listen) return listen.error();
   if (auto error = add_keys(options, settings)) return std::move(*error);
+  if (!has_own_secret(options) && fallback != nullptr) {
+    if (auto error = fallback->update(settings.keys)) {
+      error->text += ". The nodes keep their secret there: remove it, or set cluster_secret_file";
+      return std::move(*error);
+    }
+  }
   settings.name = options.name;
   settings.listen = *listen->endpoint;
   if (!options.spare_listen.empty()) {
@@ -104,8 +107,6 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options)
   }
   settings.advertise = options.advertise;
   settings.label = options.label;
-  settings.encryption =
-      settings.keys.empty() ? membership::encryption::off : membership::encryption::required;
   for (const std::string& seed : options.join)
     settings.join.push_back(*discovery::parse_seed_source(seed));
   settings.state_dir = options.state_dir;
@@ -116,9 +117,16 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options)
   settings.zone = options.zone;
   settings.host = options.machine;
   settings.link = link_settings_of(options);
-  settings.legacy_links = options.legacy_links;
   settings.filters_by_room = options.filter_by_room;
   return settings;
+}
+
+net::checked<std::string> key_in_use(const cluster_options& options) {
+  user_secret fallback;
+  const auto settings = settings_of(options, &fallback);
+  if (!settings) return settings.error();
+  const auto ids = links::link_keys(settings->label, settings->keys).ids();
+  return {boost::system::in_place_value, links::text_of(std::span(ids).first(1))};
 }
 
 }  // namespace gossamer::detail

@@ -58,9 +58,6 @@ void change_keys(node::socket_network& network, change apply, bool with_all_line
   constexpr unsigned bad_request = 400;
   constexpr unsigned conflict = 409;
   const std::string& secret = request.body();
-  if (network.keys().empty()) {
-    return response.status(conflict).send("this node has no secret: restart it with one\n");
-  }
   if (secret.size() < links::secret_bytes_min) {
     return response.status(bad_request)
         .send(fmt::format("a secret must have at least {} bytes\n", links::secret_bytes_min));

@@ -37,17 +37,14 @@ constexpr std::pair<status, const char*> member_state_labels[] = {
 constexpr std::pair<links::errc, const char*> link_error_labels[] = {
     {links::errc::not_a_link, "not_a_link"},
     {links::errc::malformed, "malformed"},
-    {links::errc::wrong_version, "wrong_version"},
     {links::errc::other_cluster, "other_cluster"},
     {links::errc::secret_differs, "secret_differs"},
     {links::errc::not_authentic, "not_authentic"},
     {links::errc::too_slow, "too_slow"},
     {links::errc::refused, "refused"},
     {links::errc::other_key, "other_key"},
-    {links::errc::downgrade, "downgrade"},
-    {links::errc::legacy_off, "legacy_off"},
 };
-static_assert(static_cast<std::size_t>(links::errc::legacy_off) == std::size(link_error_labels));
+static_assert(static_cast<std::size_t>(links::errc::other_key) == std::size(link_error_labels));
 
 void collect_members(scrape& output, const cluster_view& view) {
   auto& members =
@@ -165,8 +162,6 @@ void collect_gaps(scrape& output, const sources& inputs) {
 
 void collect_peers(scrape& output, const cluster_view& view) {
   auto& open = output.gauge("gossamer_link_open", "1 if the link to that member works.");
-  auto& legacy =
-      output.gauge("gossamer_link_legacy", "1 if that member is of a release before TLS links.");
   auto& unfiltered = output.gauge(
       "gossamer_link_unfiltered",
       "1 if this node sends that member all broadcasts, so that its joins need not wait.");
@@ -192,7 +187,6 @@ void collect_peers(scrape& output, const cluster_view& view) {
       queued.add(number(member.queued_bytes), {{"peer", peer}});
     if (!is_alive) continue;
     open.add(member.linked ? 1 : 0, {{"peer", peer}});
-    legacy.add(member.is_legacy ? 1 : 0, {{"peer", peer}});
     unfiltered.add(member.is_unfiltered ? 1 : 0, {{"peer", peer}});
     resent.add(number(member.resent), {{"peer", peer}});
     credit.add(number(member.credit_bytes), {{"peer", peer}});

@@ -3,10 +3,8 @@ gossamer_library(gossamer_links_crypto)
 target_link_libraries(gossamer_links_crypto PUBLIC gossamer_membership PRIVATE OpenSSL::Crypto)
 
 add_library(gossamer_links_pure STATIC
-  errc.cpp handshake.cpp link_frame.cpp link_table.cpp peer_info.cpp tls_handshake.cpp verdict.cpp
-  crypto/hkdf.cpp crypto/link_keys.cpp crypto/tls_stream.cpp
-  legacy/handshake_message.cpp legacy/key_share.cpp legacy/link_cipher.cpp legacy/link_handshake.cpp
-  legacy/session_keys.cpp)
+  errc.cpp link_frame.cpp link_table.cpp peer_info.cpp tls_handshake.cpp verdict.cpp
+  crypto/hkdf.cpp crypto/link_keys.cpp crypto/tls_stream.cpp)
 gossamer_library(gossamer_links_pure)
 target_link_libraries(gossamer_links_pure PUBLIC gossamer_cluster gossamer_membership PRIVATE OpenSSL::SSL OpenSSL::Crypto)
 

@@ -12,15 +12,12 @@ std::string_view text_of(errc error) {
   switch (error) {
     case errc::not_a_link: return "speaks no gossamer link";
     case errc::malformed: return "sent a malformed handshake";
-    case errc::wrong_version: return "speaks another version of the handshake";
     case errc::other_cluster: return "is of a cluster with another label";
     case errc::secret_differs: return "refused: secret differs";
     case errc::not_authentic: return "sent a message that the key does not open";
     case errc::too_slow: return "is too slow";
     case errc::refused: return "refused";
     case errc::other_key: return "must try another of its keys";
-    case errc::downgrade: return "knows TLS, so it gets no link of an older release";
-    case errc::legacy_off: return "is of an older release, and cluster_legacy_links is off";
   }
   return "failed for an unknown reason";
 }

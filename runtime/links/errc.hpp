@@ -14,15 +14,12 @@ namespace gossamer::links {
 enum class errc {
   not_a_link = 1,  // The other end speaks another protocol.
   malformed,       // A message ends early, comes at the wrong time, or a field exceeds its limit.
-  wrong_version,   // There is no version of the handshake that both ends know.
   other_cluster,   // The peer's cluster has another label.
   secret_differs,  // The two nodes have no key in common.
   not_authentic,   // A message was changed, lost, repeated or forged.
-  too_slow,        // The handshake took longer than `handshake::timeout`.
+  too_slow,        // The handshake took longer than `tls_handshake::timeout`.
   refused,         // One of the two nodes does not want the link.
   other_key,       // This node lacks the key that the dialler tried, but they share another key.
-  downgrade,       // A peer that knows TLS used the handshake without TLS.
-  legacy_off,      // The peer needs the handshake without TLS, which this node has turned off.
 };
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;

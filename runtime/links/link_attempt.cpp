@@ -1,10 +1,6 @@
 // Moves the bytes of a link's handshake over a non-blocking socket. A dialler connects again for
-// each of its keys, and for the old handshake, which older releases use instead of TLS.
+// each of its keys.
 #include "runtime/links/link_attempt.hpp"
-
-#include "runtime/base/check.hpp"
-#include "runtime/links/legacy/link_handshake.hpp"
-#include "runtime/links/tls_handshake.hpp"
 
 #include <array>
 #include <cerrno>
@@ -15,10 +11,7 @@
 namespace gossamer::links {
 
 link_attempt::link_attempt(lane& home, owner& handler, identity self)
-    : home_(home),
-      owner_(handler),
-      self_(std::move(self)),
-      uses_tls_(self_.info.versions.newest >= cluster::version_resuming) {}
+    : home_(home), owner_(handler), self_(std::move(self)) {}
 
 link_attempt::~link_attempt() {
   unwatch();
@@ -40,7 +33,7 @@ void link_attempt::connect() {
   has_heard_ = false;
   ++connection_count_;
   dialer_.emplace(home_, static_cast<net::link_dialer::owner&>(*this));
-  home_.arm(*this, handshake::timeout);
+  home_.arm(*this, tls_handshake::timeout);
   if (const auto begun = dialer_->dial(route_, own_address_); !begun) fail(begun.error());
 }
 
@@ -65,34 +58,20 @@ void link_attempt::begin(unique_fd connection) {
     return fail(watching.error());
   }
   watched_ = true;
-  if (end_ == link_end::dialler && choose_handshake() && !send()) on_closed(last_error());
+  if (end_ == link_end::acceptor) return;  // A silent stranger costs no state of TLS.
+  begin_handshake();
+  if (!send()) on_closed(last_error());
 }
 
-/// Makes the handshake: with TLS, or the old one. Returns false if an acceptor still waits for the
-/// first byte, or if the attempt has failed.
-bool link_attempt::choose_handshake() {
-  if (end_ == link_end::acceptor) {
-    char first = 0;
-    const ssize_t read_bytes = ::recv(fd_.get(), &first, 1, MSG_PEEK);
-    if (read_bytes < 0 && (errno == EAGAIN || errno == EINTR)) return false;
-    if (first == link_handshake::first_byte) uses_tls_ = false;
-  }
-  if (uses_tls_) {
-    handshake_ = std::make_unique<tls_handshake>(end_, self_.info, self_.keys, key_index_);
-  } else if (self_.allows_legacy) {
-    handshake_ = std::make_unique<link_handshake>(end_, self_.info, self_.keys, home_.random());
-  } else {
-    fail(errc::legacy_off);
-    return false;
-  }
-  return true;
+void link_attempt::begin_handshake() {
+  handshake_ = std::make_unique<tls_handshake>(end_, self_.info, self_.keys, key_index_);
 }
 
 void link_attempt::abandon() {
   unwatch();
   cancel();
   dialer_.reset();
-  if (end_ == link_end::dialler || !fd_ || handshake_ != nullptr || !uses_tls_) return;
+  if (end_ == link_end::dialler || !fd_ || has_heard_) return;
   // Unread input would turn the close into a reset, after which a proxy may discard the alert.
   std::array<char, 1024> unread{};
   static_cast<void>(::recv(fd_.get(), unread.data(), unread.size(), 0));
@@ -127,7 +106,7 @@ bool link_attempt::send() {
 }
 
 void link_attempt::on_ready(std::uint32_t) {
-  if (handshake_ == nullptr && !choose_handshake()) return;
+  if (handshake_ == nullptr) begin_handshake();
   std::array<char, 1024> buffer{};
   while (const std::size_t wanted_bytes = std::min(handshake_->wanted(), buffer.size())) {
     const ssize_t read_bytes = ::recv(fd_.get(), buffer.data(), wanted_bytes, 0);
@@ -147,25 +126,14 @@ void link_attempt::on_ready(std::uint32_t) {
   owner_.on_greeted(*this);
 }
 
-/// A peer that closes the connection without answering TLS may be of an older release, so a dialler
-/// tries again with the old handshake. Any other close ends the attempt.
 void link_attempt::on_closed(error_code code, std::string_view reason) {
   if (!has_heard_) ++drop_count_;
-  if (end_ == link_end::acceptor || !uses_tls_ || has_heard_) {
-    if (reason.empty()) return fail(code);
-    return fail(code, reason);
-  }
-  if (!self_.allows_legacy) {
-    return fail(errc::legacy_off,
-                "does not answer TLS: if it is of an older release, it needs cluster_legacy_links");
-  }
-  uses_tls_ = false;
-  connect();
+  if (reason.empty()) return fail(code);
+  fail(code, reason);
 }
 
 void link_attempt::on_refused(error_code code) {
-  const bool has_another_key = end_ == link_end::dialler && uses_tls_ &&
-                               code == errc::secret_differs &&
+  const bool has_another_key = end_ == link_end::dialler && code == errc::secret_differs &&
                                ++key_index_ < self_.keys.keys().size();
   if (has_another_key) return connect();
   fail(code, handshake_->failure_text());
@@ -199,7 +167,6 @@ void link_attempt::refuse(link_refusal reason, std::string_view text) {
 }
 
 link_attempt::secured_connection link_attempt::release() {
-  GOSSAMER_CHECK(handshake_->phase() == handshake_phase::open);
   cancel();
   return {std::move(fd_), handshake_->release()};
 }

@@ -4,20 +4,18 @@
 //     dial -> connected -+-> handshake -> on_greeted -> accept, refuse -> release
 //     accepted ----------+
 //
-// A dialler tries TLS with each of its keys. A node of an older release closes the connection
-// without an answer, and is then dialled with the old handshake. An acceptor tells the two
-// handshakes apart by their first byte.
+// A dialler tries each of its keys, on a connection of its own.
 //
 // Runs on: the service lane.
 // Owns: the connection, until `release`.
-// Limits: `handshake::timeout` for connecting, and again for everything after it.
+// Limits: `tls_handshake::timeout` for connecting, and again for everything after it.
 #pragma once
 
 #include "runtime/base/unique_fd.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/pollable.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
-#include "runtime/links/handshake.hpp"
+#include "runtime/links/tls_handshake.hpp"
 #include "runtime/net/link_sockets.hpp"
 
 #include <memory>
@@ -47,7 +45,6 @@ class link_attempt final : private pollable, private timer, private net::link_di
   struct identity {
     peer_info info;
     link_keys keys;
-    bool allows_legacy = true;
   };
 
   /// `home` and `handler` must outlive the attempt.
@@ -93,7 +90,7 @@ class link_attempt final : private pollable, private timer, private net::link_di
 
   struct secured_connection {
     unique_fd connection;
-    link_security security;
+    std::shared_ptr<tls_stream> tls;
   };
   /// Hands over the connection, once both ends want the link. No byte after the handshake has been
   /// read.
@@ -105,7 +102,7 @@ class link_attempt final : private pollable, private timer, private net::link_di
   void on_timer(time_point now) override;
   void begin(unique_fd connection);
   void connect();
-  [[nodiscard]] bool choose_handshake();
+  void begin_handshake();
   void on_closed(error_code code, std::string_view reason = {});
   void on_refused(error_code code);
   void unwatch();
@@ -119,15 +116,14 @@ class link_attempt final : private pollable, private timer, private net::link_di
   membership::address address_;
   membership::address route_;
   membership::address own_address_;
-  bool uses_tls_;
   std::size_t key_index_ = 0;
   bool has_heard_ = false;
-  duration answer_time_ = handshake::timeout;
+  duration answer_time_ = tls_handshake::timeout;
   unsigned connection_count_ = 0;
   unsigned drop_count_ = 0;
   link_end end_ = link_end::dialler;
   std::optional<net::link_dialer> dialer_;
-  std::unique_ptr<handshake> handshake_;
+  std::unique_ptr<tls_handshake> handshake_;
   unique_fd fd_;
   bool watched_ = false;
   bool greeted_ = false;

@@ -51,8 +51,7 @@ class link_carrier {
   static constexpr std::size_t transport_bytes_max = 64;
 
   /// Takes over the descriptor of a connection to the process whose `transport()` is `peer`. There
-  /// must be no other link to that process. `on_open` or `on_closed` follows. Without `tls` the
-  /// stream is plain.
+  /// must be no other link to that process. `on_open` or `on_closed` follows.
   virtual void open(link_number link_id, int fd, std::shared_ptr<tls_stream> tls, link_end own_end,
                     std::string_view peer) = 0;
   /// Does nothing if the link is not open.

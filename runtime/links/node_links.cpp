@@ -3,7 +3,6 @@
 #include "runtime/links/node_links.hpp"
 
 #include "runtime/base/aligned_time.hpp"
-#include "runtime/links/legacy/link_cipher.hpp"
 #include "runtime/net/ip_socket.hpp"
 
 #include <algorithm>
@@ -154,7 +153,7 @@ void node_links::flush() {
   ended_.clear();
   for (auto entry = waiting_.begin(); entry != waiting_.end();) {
     if (const auto link_entry = find_open_link(entry->first); link_entry != links_.end()) {
-      send(link_entry->first, link_entry->second, entry->second);
+      send(link_entry->first, entry->second);
       entry = waiting_.erase(entry);
     } else {
       table_.want(entry->first, home_.now());
@@ -202,7 +201,7 @@ time_point node_links::close_silent(time_point now) {
     if (now >= each_link.open_by) {
       silent.push_back(number);
       // The link is closed again if the carrier has not ended it by then.
-      each_link.open_by = now + handshake::timeout;
+      each_link.open_by = now + tls_handshake::timeout;
     }
     next = std::min(next, each_link.open_by);
   }
@@ -216,13 +215,11 @@ void node_links::on_timer(time_point now) {
   home_.mark_dirty(*this);
 }
 
-void node_links::send(link_number number, link& target_link, outbox& pending) {
+void node_links::send(link_number number, outbox& pending) {
   if (pending.batches.empty()) pending.batches.emplace_back();
   for (const std::string& packet : pending.packets) pending.batches.front().add_packet(packet);
   for (frame_writer& writer : pending.batches) {
     std::string frame = writer.take(lanes_turn_);
-    if (target_link.legacy != nullptr)
-      target_link.legacy->sealer.seal(std::exchange(frame, {}), frame);
     ++counters_.frames_sent;
     counters_.sent_bytes += frame.size();
     carrier_->send(number, std::move(frame));
@@ -324,8 +321,7 @@ void node_links::log_failure(const link_attempt& attempt, error_code code, std::
                              bool is_usual) {
   auto level = is_usual ? log_level::debug : log_level::info;
   // A misconfigured peer never becomes a member, so this is the only warning about it.
-  const bool is_misconfigured =
-      code == errc::legacy_off || code == errc::secret_differs || code == errc::other_cluster;
+  const bool is_misconfigured = code == errc::secret_differs || code == errc::other_cluster;
   if (is_misconfigured && log_limiter_.allows(code.message(), home_.now())) level = log_level::warn;
   home_.log().write(level, "peer {} {}", attempt.address().text(), reason);
 }
@@ -396,10 +392,9 @@ void node_links::open(attempt_list::iterator position, link_number number) {
   end_evidence_.met(peer);
   if (attempt.end() == link_end::dialler) follow_answer(attempt);
   auto opened = attempt.release();
-  link_security& security = opened.security;
-  links_.emplace(number, link{peer.endpoint, peer.name, security.key, std::move(security.legacy),
-                              home_.now() + handshake::timeout, peer.id});
-  carrier_->open(number, opened.connection.release(), std::move(security.tls), attempt.end(),
+  links_.emplace(number, link{peer.endpoint, peer.name, opened.tls->key(),
+                              home_.now() + tls_handshake::timeout, peer.id});
+  carrier_->open(number, opened.connection.release(), std::move(opened.tls), attempt.end(),
                  peer.transport);
   end(position);
 }
@@ -419,12 +414,7 @@ void node_links::on_frame(link_number link_id, std::string_view frame) {
   const auto link_entry = links_.find(link_id);
   if (link_entry == links_.end()) return;
   const address source = link_entry->second.endpoint;
-  result<std::string> unsealed{std::string()};
-  if (const auto& legacy = link_entry->second.legacy) {
-    unsealed = legacy->opener.open(frame);
-    if (unsealed) frame = *unsealed;
-  }
-  const auto decoded = unsealed ? read_frame(frame) : result<link_frame>(unsealed.error());
+  const auto decoded = read_frame(frame);
   if (!decoded) {
     ++counters_.bad_frames;
     home_.log().warn("peer {} sent a message that is {}", source.text(), decoded.error().message());
@@ -465,8 +455,8 @@ void node_links::on_closed(link_number link_id) {
 std::vector<link_view> node_links::view() const {
   std::vector<link_view> views;
   for (const auto& [number, each_link] : links_) {
-    views.push_back({each_link.endpoint, each_link.name, each_link.open,
-                     carrier_->unsent_bytes(number), each_link.legacy != nullptr, each_link.key});
+    views.push_back(
+        {each_link.endpoint, each_link.name, each_link.open, carrier_->unsent_bytes(number)});
   }
   return views;
 }

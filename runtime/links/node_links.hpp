@@ -93,8 +93,6 @@ struct link_view {
   std::string name;
   bool open = false;
   std::size_t unsent_bytes = 0;
-  bool is_legacy = false;
-  link_key_id key{};
 };
 
 class node_links final : private net::link_listener::owner,
@@ -150,8 +148,7 @@ class node_links final : private net::link_listener::owner,
     membership::address endpoint;
     std::string name;
     link_key_id key{};
-    std::shared_ptr<legacy_ciphers> legacy;  // The ciphers of a link without TLS, or null.
-    time_point open_by;                      // The link is closed if it is not open by this time.
+    time_point open_by;  // The link is closed if it is not open by this time.
     node_id id;
     bool open = false;
     bool has_timed_out = false;
@@ -196,7 +193,7 @@ class node_links final : private net::link_listener::owner,
   void execute(const link_table::link_commands& commands);
   [[nodiscard]] std::unique_ptr<link_attempt> begin_attempt(bool hides_versions = false);
   void dial(const membership::address& destination);
-  void send(link_number number, link& target_link, outbox& pending);
+  void send(link_number number, outbox& pending);
   void drop_packets(const membership::address& endpoint);
 
   lane& home_;

@@ -16,11 +16,25 @@ namespace {
 
 constexpr std::size_t size_field_bytes = 2;
 
+std::string described(link_refusal reason, std::string_view details) {
+  const std::string_view summary = text_of(reason);
+  return details.empty() ? std::string(summary) : fmt::format("{} ({})", summary, details);
+}
+
+/// Returns a reason to refuse the peer that follows from the two descriptions alone.
+std::optional<link_refusal> objection(const peer_info& own_info, const peer_info& peer) {
+  // This also stops an attacker who relays a node's connection back to that node.
+  if (own_info.id == peer.id) return link_refusal::same_node;
+  if (!cluster::common_version(own_info.versions, peer.versions)) return link_refusal::versions;
+  return {};
+}
+
 }  // namespace
 
 tls_handshake::tls_handshake(link_end end, peer_info own_info, const link_keys& keys,
                              std::size_t key_index)
-    : handshake(end, std::move(own_info)),
+    : end_(end),
+      own_info_(std::move(own_info)),
       own_keys_(keys.ids()),
       tls_(std::make_shared<tls_stream>(end, keys, key_index)) {
   std::string_view nothing;
@@ -34,13 +48,13 @@ std::string tls_handshake::take_output() {
 }
 
 std::size_t tls_handshake::wanted() const {
-  return phase() == handshake_phase::talking ? tls_->wanted() : 0;
+  return phase_ == handshake_phase::talking ? tls_->wanted() : 0;
 }
 
 result<void> tls_handshake::receive(std::string_view bytes) {
   GOSSAMER_CHECK(bytes.size() <= wanted());
   if (input_bytes_ == 0 && !bytes.empty() && bytes[0] != tls_stream::first_byte &&
-      end() == link_end::acceptor) {
+      end_ == link_end::acceptor) {
     return fail(errc::not_a_link);
   }
   input_bytes_ += bytes.size();
@@ -49,20 +63,21 @@ result<void> tls_handshake::receive(std::string_view bytes) {
     const auto outcome = tls_->handshake(bytes);
     if (!outcome) return fail_in_tls(outcome.error());
     if (!tls_->is_secure()) return {};
-    if (end() == link_end::dialler) send(encode(own_info()));
+    if (end_ == link_end::dialler) send(encode(own_info_));
   }
   return read_messages(bytes);
 }
 
 result<void> tls_handshake::read_messages(std::string_view& bytes) {
   std::array<char, message_bytes_max> buffer{};
-  while (phase() == handshake_phase::talking) {
+  while (phase_ == handshake_phase::talking) {
     const bool has_size = message_.size() >= size_field_bytes;
     const std::size_t size = has_size ? wire::reader(message_).fixed(size_field_bytes) : 0;
     if (size > message_bytes_max) return fail(errc::malformed);
     const std::size_t missing = size_field_bytes + size - message_.size();
     if (missing == 0) {
-      const auto outcome = take(std::exchange(message_, {}).substr(size_field_bytes));
+      const std::string body = std::exchange(message_, {}).substr(size_field_bytes);
+      const auto outcome = peer_ ? take_verdict(body) : take_peer(body);
       if (!outcome) return outcome;
       continue;
     }
@@ -74,17 +89,55 @@ result<void> tls_handshake::read_messages(std::string_view& bytes) {
   return {};
 }
 
-result<void> tls_handshake::take(std::string_view body) {
-  if (peer()) return take_verdict(body);
+/// Stores the peer's description. An acceptor enters the phase `deciding`, or refuses at once if
+/// the link is impossible.
+result<void> tls_handshake::take_peer(std::string_view body) {
   auto info = decode_peer_info(body);
   if (!info) return fail(errc::malformed);
-  return take_peer(std::move(*info));
+  const auto reason = objection(own_info_, *info);
+  peer_ = std::move(*info);
+  if (end_ == link_end::dialler) return {};
+  phase_ = handshake_phase::deciding;
+  if (!reason) return {};
+  refuse(*reason);
+  return errc::refused;
+}
+
+result<void> tls_handshake::take_verdict(std::string_view body) {
+  const auto decision = decode_verdict(body);
+  if (!decision) return fail(errc::malformed);
+  if (decision->refusal) {
+    refusal_ = decision->refusal;
+    return fail(errc::refused,
+                "refused this node: " + described(*decision->refusal, decision->text));
+  }
+  phase_ = handshake_phase::open;
+  return {};
+}
+
+void tls_handshake::accept() {
+  GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
+  send_verdict({});
+  phase_ = handshake_phase::open;
+}
+
+void tls_handshake::refuse(link_refusal reason, std::string_view text) {
+  GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
+  send_verdict({reason, std::string(text)});
+  refusal_ = reason;
+  (void)fail(errc::refused, "refused: " + described(reason, text));
+}
+
+errc tls_handshake::fail(errc error, std::string text) {
+  phase_ = handshake_phase::failed;
+  failure_text_ = text.empty() ? make_error_code(error).message() : std::move(text);
+  return error;
 }
 
 errc tls_handshake::fail_in_tls(error_code error) {
   const auto code = static_cast<errc>(error.value());
   if (code != errc::secret_differs) return fail(code);
-  if (end() == link_end::dialler) {
+  if (end_ == link_end::dialler) {
     return fail(code, fmt::format("refused: secret differs (ours {})", text_of(own_keys_)));
   }
   const auto& peer_keys = tls_->offered();
@@ -103,13 +156,13 @@ void tls_handshake::send(std::string_view body) {
 }
 
 void tls_handshake::send_verdict(const verdict& decision) {
-  send(encode(own_info()));
+  send(encode(own_info_));
   send(encode(decision));
 }
 
-link_security tls_handshake::release() {
-  GOSSAMER_CHECK(phase() == handshake_phase::open);
-  return {.key = tls_->key(), .tls = tls_};
+std::shared_ptr<tls_stream> tls_handshake::release() {
+  GOSSAMER_CHECK(phase_ == handshake_phase::open);
+  return tls_;
 }
 
 }  // namespace gossamer::links

@@ -1,5 +1,5 @@
-// Adds a header to each gossip datagram, and encrypts (seals) it if the cluster has a key, so that
-// datagrams of other clusters and of strangers are refused.
+// Adds a header to each gossip datagram, and encrypts (seals) it, so that datagrams of
+// other clusters and of strangers are refused.
 #include "runtime/membership/envelope.hpp"
 
 #include "runtime/base/wire.hpp"
@@ -13,7 +13,6 @@ namespace {
 
 constexpr std::size_t header_bytes = 6;
 constexpr char magic = 'g';
-constexpr std::uint8_t format_plain = 0x10;
 constexpr std::uint8_t format_sealed = 0x11;
 
 /// Returns the 32-bit FNV-1a hash.
@@ -25,30 +24,22 @@ std::uint32_t hash_of(std::string_view text) {
 
 }  // namespace
 
-envelope::envelope(std::string_view label, encryption mode, key_ring keys, aead& cipher,
-                   random_source& random)
+envelope::envelope(std::string_view label, key_ring keys, aead& cipher, random_source& random)
     : label_(label.substr(0, label_bytes_max)),
       label_hash_(hash_of(label_)),
-      mode_(mode),
       keys_(std::move(keys)),
       cipher_(cipher),
       random_(random) {}
 
-std::string envelope::header(std::uint8_t format) const {
-  std::string output(1, magic);
-  wire::put_u8(output, format);
-  wire::put_fixed(output, label_hash_, 4);
-  return output;
-}
-
 std::string envelope::seal(std::string_view payload) {
-  if (mode() == encryption::off) return header(format_plain).append(payload);
   aead_nonce nonce{};
   for (std::size_t i = 0; i < nonce.size(); i += 8) {
     const std::uint64_t bits = random_.next();
     for (unsigned b = 0; b < 8; ++b) nonce[i + b] = static_cast<std::uint8_t>(bits >> (8U * b));
   }
-  std::string output = header(format_sealed);
+  std::string output(1, magic);
+  wire::put_u8(output, format_sealed);
+  wire::put_fixed(output, label_hash_, 4);
   // The label is authenticated but not part of the datagram.
   const std::string sealed = cipher_.seal(keys_.primary(), nonce, output + label_, payload);
   output.append(reinterpret_cast<const char*>(nonce.data()), nonce.size());
@@ -57,18 +48,10 @@ std::string envelope::seal(std::string_view payload) {
 
 result<std::string> envelope::open(std::string_view datagram) {
   if (datagram.size() > datagram_bytes_max) return errc::too_large;
-  if (datagram.size() < header_bytes || datagram[0] != magic) return errc::not_an_envelope;
+  if (datagram.size() < overhead_bytes || datagram[0] != magic) return errc::not_an_envelope;
   wire::reader reader(datagram.substr(1));
-  const std::uint8_t format = reader.u8();
-  if (format != format_plain && format != format_sealed) return errc::not_an_envelope;
+  if (reader.u8() != format_sealed) return errc::not_an_envelope;
   if (reader.fixed(4) != label_hash_) return errc::other_cluster;
-  if (format == format_sealed) return open_sealed(datagram);
-  if (mode() == encryption::required) return errc::not_encrypted;
-  return std::string(datagram.substr(header_bytes));
-}
-
-result<std::string> envelope::open_sealed(std::string_view datagram) {
-  if (datagram.size() < overhead_bytes) return errc::not_an_envelope;
   aead_nonce nonce{};
   const std::string_view nonce_bytes = datagram.substr(header_bytes, nonce.size());
   std::copy(nonce_bytes.begin(), nonce_bytes.end(), nonce.begin());

@@ -2,13 +2,13 @@
 // same cluster accept it. The *label* is the cluster's name, and a *sealed* payload is encrypted
 // and authenticated.
 //
-//     'g'  format  label hash(4)  [ nonce(24) ]  payload or sealed payload with tag(16)
+//     'g'  format  label hash(4)  nonce(24)  sealed payload with tag(16)
 //
 // The label of the cluster is authenticated but not sent. Its hash only lets a node distinguish
 // another cluster from a wrong key. There is no protection against replay, because a replayed
 // datagram carries old incarnations, which have no effect.
 //
-// Errors: `errc::not_an_envelope`, `other_cluster`, `not_encrypted`, `not_authentic`, `too_large`.
+// Errors: `errc::not_an_envelope`, `other_cluster`, `not_authentic`, `too_large`.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -21,11 +21,6 @@
 
 namespace gossamer::membership {
 
-enum class encryption : std::uint8_t {
-  off,       // The node sends plain datagrams, and accepts them.
-  required,  // The node sends and accepts only sealed datagrams.
-};
-
 class envelope {
  public:
   static constexpr std::size_t label_bytes_max = 64;
@@ -34,9 +29,8 @@ class envelope {
   /// The largest datagram that a node accepts. It sends smaller ones, see codec.hpp.
   static constexpr std::size_t datagram_bytes_max = 1400;
 
-  /// Cuts `label` at `label_bytes_max`. If `keys` is empty, the mode is `encryption::off`.
-  envelope(std::string_view label, encryption mode, key_ring keys, aead& cipher,
-           random_source& random);
+  /// Cuts `label` at `label_bytes_max`. `keys` must not be empty.
+  envelope(std::string_view label, key_ring keys, aead& cipher, random_source& random);
 
   [[nodiscard]] std::string seal(std::string_view payload);
   [[nodiscard]] result<std::string> open(std::string_view datagram);
@@ -44,15 +38,10 @@ class envelope {
   /// The keys may change at any time, so that a running cluster can rotate them.
   [[nodiscard]] key_ring& keys() { return keys_; }
   [[nodiscard]] const key_ring& keys() const { return keys_; }
-  [[nodiscard]] encryption mode() const { return keys_.empty() ? encryption::off : mode_; }
 
  private:
-  [[nodiscard]] std::string header(std::uint8_t format) const;
-  [[nodiscard]] result<std::string> open_sealed(std::string_view datagram);
-
   std::string label_;
   std::uint32_t label_hash_;
-  encryption mode_;
   key_ring keys_;
   aead& cipher_;
   random_source& random_;

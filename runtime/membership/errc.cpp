@@ -15,7 +15,6 @@ std::string_view text_of(errc error) {
     case errc::wrong_version: return "unknown protocol version";
     case errc::not_an_envelope: return "not a gossip datagram";
     case errc::other_cluster: return "datagram of another cluster";
-    case errc::not_encrypted: return "datagram is not encrypted";
     case errc::not_authentic: return "no key opens the datagram";
     case errc::unknown_key: return "no such key in the ring";
     case errc::key_in_use: return "the primary key cannot be removed";

@@ -15,7 +15,6 @@ enum class errc {
   wrong_version,    // This node cannot read the packet's version.
   not_an_envelope,  // The datagram is not one of gossamer.
   other_cluster,    // The datagram comes from a cluster with another label.
-  not_encrypted,    // The datagram is plain, but this node requires encryption.
   not_authentic,    // No key of the ring decrypts the datagram.
   unknown_key,      // The key ring has no such key.
   key_in_use,       // The primary key cannot be removed.

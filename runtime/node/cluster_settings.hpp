@@ -11,7 +11,6 @@
 #include "runtime/membership/record.hpp"
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,11 +30,8 @@ struct cluster_settings {
   std::string advertise = "auto";
   /// Nodes with another label never join.
   std::string label;
-  membership::encryption encryption = membership::encryption::off;
+  /// A node with sockets needs at least one key.
   membership::key_ring keys;
-  /// Maps a key to the key that older releases derive from the same secret. Both are in `keys`. The
-  /// legacy form replaces the primary key while a member links with it.
-  std::map<membership::aead_key, membership::aead_key> legacy_keys;
   std::vector<discovery::seed_source> join;
   /// The folder in which `peer_store` remembers the members. If empty, nothing is remembered.
   std::string state_dir;
@@ -47,8 +43,6 @@ struct cluster_settings {
   duration lane_dead = seconds(15);
   /// Called when the node cannot be a member: it is unwell, or another node has its name.
   std::function<void()> when_unfit;
-  /// Whether nodes of releases before TLS get links.
-  bool legacy_links = true;
   /// The version of this build, which operators see in the list of members.
   std::string version;
   /// The longest search for the cluster; see join_rule.hpp.

@@ -22,7 +22,6 @@ struct member_view {
   time_point since;              // When the member entered `state`.
   duration round_trip{};         // The time of the last ping, or 0 if there was none.
   bool linked = false;           // True if the link works.
-  bool is_legacy = false;        // True if the link has the handshake of an older release.
   bool is_unfiltered = false;    // True if this node has chosen to send the member all broadcasts.
   std::size_t queued_bytes = 0;  // The bytes that wait to be sent to the peer.
   std::size_t credit_bytes = 0;  // The bytes that may be sent before the peer must confirm some.

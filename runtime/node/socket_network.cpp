@@ -48,7 +48,7 @@ std::string machine_name() {
 socket_network::socket_network(lane& home, cluster_settings settings)
     : home_(home),
       settings_(std::move(settings)),
-      envelope_(settings_.label, settings_.encryption, settings_.keys, cipher_, home.random()) {}
+      envelope_(settings_.label, settings_.keys, cipher_, home.random()) {}
 
 net::checked<std::unique_ptr<socket_network>> socket_network::open(
     lane& home, cluster_settings settings, const links::carrier_factory& make_carrier) {
@@ -151,8 +151,7 @@ links::link_attempt::identity socket_network::identity() const {
   info.versions = settings_.message_versions;
   info.clock = wall_microseconds();
   info.transport = links_->transport();
-  return {std::move(info), links::link_keys(settings_.label, envelope_.mode(), envelope_.keys()),
-          settings_.legacy_links};
+  return {std::move(info), links::link_keys(settings_.label, envelope_.keys())};
 }
 
 // -- what arrives ---------------------------------------------------------------------------------
@@ -177,7 +176,6 @@ void socket_network::on_alive(const address& source) {
 }
 
 void socket_network::on_opened(const address& endpoint) {
-  choose_key(endpoint);
   node_->core().link_opened(home_.now(), endpoint);
 }
 
@@ -239,7 +237,6 @@ void socket_network::close_link(const member_record& target, error_code error) {
 void socket_network::member_changed(const address& endpoint) {
   const node_core& core = node_->state();
   const bool is_live = core.living_at(endpoint) != nullptr;
-  if (!is_live) choose_key(endpoint);
   links_->set_member(endpoint, is_live);
   has_had_member_ = true;
   reach_->members_changed();
@@ -289,51 +286,20 @@ void socket_network::describe(cluster_view& view) const {
         member.state == membership::status::alive || member.state == membership::status::suspect;
     const auto link = open_links.find(member.record.endpoint);
     if (!is_live || link == open_links.end()) continue;
-    member.is_legacy = link->second.is_legacy;
     member.queued_bytes += link->second.unsent_bytes;
   }
 }
 
 // -- keys -----------------------------------------------------------------------------------------
 
-void socket_network::choose_key(const address& changed) {
-  if (settings_.legacy_keys.empty()) return;
-  const auto legacy = settings_.legacy_keys.find(settings_.keys.primary());
-  if (legacy == settings_.legacy_keys.end()) return;
-  const membership::key_ring legacy_ring(legacy->second);
-  const auto id = links::link_keys(settings_.label, membership::encryption::required, legacy_ring)
-                      .ids()
-                      .front();
-  legacy_key_users_.erase(changed);
-  for (const links::link_view& link : links_->view()) {
-    const bool is_user = link.open && link.endpoint == changed && link.is_legacy && link.key == id;
-    if (is_user) legacy_key_users_.insert(changed);
-  }
-  const bool is_wanted = !legacy_key_users_.empty();
-  const auto& usual = settings_.keys.primary();
-  // An operator may have chosen another key, or removed one of the two.
-  if (keys().primary() != (is_wanted ? usual : legacy_ring.primary())) return;
-  if (!keys().use(is_wanted ? legacy_ring.primary() : usual) || !is_wanted) return;
-  home_.log().info(
-      "cluster: older nodes count the byte order mark or the blanks around the secret, so this "
-      "node does too until they have left");
-}
-
 result<void> socket_network::remove_key(const membership::aead_key& key) {
-  auto changed = keys();
-  if (const auto removed = changed.remove(key); !removed) return removed;
-  if (const auto legacy = settings_.legacy_keys.find(key); legacy != settings_.legacy_keys.end()) {
-    const auto removed = changed.remove(legacy->second);
-    if (!removed && removed.error() == membership::errc::key_in_use) return removed;
-  }
-  keys() = changed;
+  if (const auto removed = keys().remove(key); !removed) return removed;
   links_->close_revoked();
   return {};
 }
 
 std::string socket_network::key_names() const {
-  return links::text_of(
-      links::link_keys(settings_.label, envelope_.mode(), envelope_.keys()).ids());
+  return links::text_of(links::link_keys(settings_.label, envelope_.keys()).ids());
 }
 
 }  // namespace gossamer::node

@@ -20,7 +20,6 @@
 
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -36,10 +35,8 @@ class socket_network final : public node_network,
   [[nodiscard]] static net::checked<std::unique_ptr<socket_network>> open(
       lane& home, cluster_settings settings, const links::carrier_factory& make_carrier);
 
-  /// Returns the keys of the cluster. Without a key, the node speaks without encryption until it
-  /// ends.
   [[nodiscard]] membership::key_ring& keys() { return envelope_.keys(); }
-  /// Removes a key and its legacy form, and closes the links that were opened with either.
+  /// Removes a key, and closes the links that were opened with it.
   /// Errors: those of `key_ring::remove`.
   [[nodiscard]] result<void> remove_key(const membership::aead_key& key);
   /// Returns the names of the keys, the primary key first.
@@ -80,9 +77,6 @@ class socket_network final : public node_network,
   void set_address_lost(bool is_lost) override;
 
   void remember_members();
-  /// Switches between the primary key and its legacy form; see `cluster_settings::legacy_keys`.
-  /// Call it when the node at this address has changed.
-  void choose_key(const membership::address& changed);
   [[nodiscard]] links::link_attempt::identity identity() const;
 
   lane& home_;
@@ -101,7 +95,6 @@ class socket_network final : public node_network,
   std::unique_ptr<links::node_links> links_;
   std::unique_ptr<discovery::discovery> discovery_;
   std::optional<reach_watch> reach_;
-  std::set<membership::address> legacy_key_users_;
 };
 
 }  // namespace gossamer::node

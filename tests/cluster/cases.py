@@ -8,12 +8,14 @@ A case asserts what the members see in the end, and never how fast.
 import argparse
 import contextlib
 import os
+import pathlib
 import random
 import re
 import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 
@@ -252,13 +254,60 @@ def held_lanes(chance, size):
         cluster.everyone_sees(nodes, 'held', 'left')
 
 
+@contextlib.contextmanager
+def own_shared_memory():
+    """Yields a folder, and the beginning of a command for which that folder is /dev/shm."""
+    with tempfile.TemporaryDirectory(prefix='gossamer-shm-') as folder:
+        user = [] if os.geteuid() == 0 else ['--user', '--map-root-user']
+        yield pathlib.Path(folder), ['unshare', '--mount', *user, 'sh', '-c', 'mount --bind "$0" /dev/shm && exec "$@"', folder]
+
+
 def no_secret(chance, size):
-    """Without a secret a node listens on loopback addresses only."""
-    with Cluster() as cluster:
-        cluster.start_all(NAMES[:size], secret='')
+    """Without a secret, the nodes of a user share one on loopback, whatever their environments. Others stay out."""
+    environments = [['env', '-u', 'HOME', '-u', 'XDG_RUNTIME_DIR'], ['env', 'HOME=/proc', 'XDG_RUNTIME_DIR=/proc', 'TMPDIR=/proc']]
+    with own_shared_memory() as (_, ours), own_shared_memory() as (_, theirs), Cluster() as cluster:
+        nodes = [cluster.start(name, NAMES[:2], secret='', before=ours + environments[index % 2])
+                 for index, name in enumerate(NAMES[:size])]
         cluster.formed()
+        outsider = cluster.start('outsider', ['a'], secret='', before=theirs)
+        until(lambda: 'refused: secret differs' in outsider.output(), cluster.describe)
+        cluster.formed(nodes)
     refused = run_program('--cluster-listen=0.0.0.0:0')
     assert refused.returncode == 2 and 'cluster_secret' in refused.stderr, refused.stderr
+
+
+def made_secret_is_removed(chance, size):
+    """A new node joins after the folder was cleaned, whether it or a running node writes the file."""
+    with own_shared_memory() as (memory, inside), Cluster() as cluster:
+        running = cluster.start_all(NAMES[:size], secret='', before=inside, profile='default')
+        cluster.formed()
+        file = memory / 'gossamer-0/secret'
+        secret = file.read_text().strip()
+        file.parent.rename(memory / 'removed')
+        until(file.exists, cluster.describe)
+        assert file.read_text().strip() == secret
+
+        for node in running:
+            node.process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+        file.unlink()
+        cluster.start('late', ['a'], secret='', before=inside, profile='default')
+        until(file.exists, lambda: 'the new node makes a secret')
+        for node in running:
+            node.process.send_signal(signal.SIGCONT)
+        assert file.read_text().strip() != secret
+        cluster.formed()
+
+
+def made_secret_is_exposed(chance, size):
+    """A node does not start with a secret that other users may know."""
+    with own_shared_memory() as (memory, inside), Cluster() as cluster:
+        (memory / 'gossamer-0').mkdir(0o755)
+        (memory / 'gossamer-0/secret').write_text(SECRET)
+        (memory / 'gossamer-0/secret').chmod(0o644)
+        node = cluster.start('a', secret='', before=inside)
+        assert node.end() != 0, node.output()
+        assert '/dev/shm/gossamer-0/secret must be an ordinary file that only this user can read' in node.output(), node.output()
 
 
 def wait_until_accepted(at):
@@ -301,7 +350,7 @@ def strangers(chance, size):
 
 CASES = [forms, killed, paused_for_a_moment, paused_for_long, terminated, left_by_command, restarted_at_once, same_name,
          two_clusters_meet, other_label, other_scope, keys_are_rotated, secret_of_two_lines, first_process_of_containers, ipv6_only,
-         both_dial, one_wrong_seed, held_lanes, no_secret, strangers]
+         both_dial, one_wrong_seed, held_lanes, no_secret, made_secret_is_removed, made_secret_is_exposed, strangers]
 
 
 def run(case, chance, size):

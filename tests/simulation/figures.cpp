@@ -166,7 +166,7 @@ std::uint64_t measure_false_deaths(std::size_t nodes, double loss, double hours,
 
 double measure_traffic(std::size_t nodes, double loss) {
   membership_options options = plain_options();
-  options.encryption = membership::encryption::required;
+  options.seals = true;
   steady_cluster cluster(1, nodes, options);
   cluster.sim().net().now.loss = loss;
   const traffic before = cluster.sim().moved();

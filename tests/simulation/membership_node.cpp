@@ -56,8 +56,7 @@ membership_node::membership_node(environment& env, const boot_info& boot,
       boot_(boot),
       options_(std::move(options)),
       on_notice_(std::move(on_notice)),
-      envelope_(options_.label, options_.encryption, membership::key_ring(key(1)), cipher_,
-                env.random()),
+      envelope_(options_.seals, options_.label, key(1), cipher_, env.random()),
       swim_(settings_of(env, boot, options_), env.random(), now) {}
 
 void membership_node::start(time_point now) {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "runtime/links/crypto/aead_openssl.hpp"
-#include "runtime/membership/envelope.hpp"
 #include "runtime/membership/swim.hpp"
+#include "tests/simulation/optional_envelope.hpp"
 #include "tests/simulation/world.hpp"
 
 #include <functional>
@@ -21,7 +21,7 @@ struct membership_options {
   /// Plays a build of the next version: it reads one more version, and sends a message type and
   /// trailing bytes that this version does not know.
   bool next_version = false;
-  membership::encryption encryption = membership::encryption::off;
+  bool seals = false;  // True if datagrams have their envelope.
   std::string label = "simulated";
   /// The tag of the first boots; random if absent.
   std::optional<node_tag> tag;
@@ -57,8 +57,6 @@ class membership_node final : public node {
   void learn(time_point now, std::string_view whole_view, const address& from);
   /// Called when this node begins to leave.
   std::function<void(const node_id&)> on_leave;
-  /// One step of a key rotation.
-  [[nodiscard]] membership::key_ring& keys() { return envelope_.keys(); }
 
   [[nodiscard]] const membership::swim& swim() const { return swim_; }
   [[nodiscard]] const boot_info& boot() const { return boot_; }
@@ -78,7 +76,7 @@ class membership_node final : public node {
   membership_options options_;
   listener on_notice_;
   links::aead_openssl cipher_;
-  membership::envelope envelope_;
+  optional_envelope envelope_;
   membership::swim swim_;
   time_point wake_ = time_point::max();
   time_point greet_at_ = time_point::max();

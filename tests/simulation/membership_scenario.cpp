@@ -38,7 +38,7 @@ void membership_scenario::begin(world& w, const plan& p) {
   for (std::size_t i = 0; i < std::min<std::size_t>(3, p.machines); ++i) {
     options_.seeds.push_back(world::address_of(i));
   }
-  if (random.below(4) == 0) options_.encryption = membership::encryption::required;
+  if (random.below(4) == 0) options_.seals = true;
   if (random.below(3) == 0) next_versions_ = random.next();
   if (random.below(5) == 0) options_.greeting = milliseconds(500);
   options_.link_pings = random.below(4) != 0;

@@ -59,8 +59,8 @@ wired_node::wired_node(environment& env, const boot_info& boot, const wired_opti
       options_(options),
       now_(now),
       written_at_(now),
-      envelope_(options.membership.label, options.membership.encryption,
-                membership::key_ring(membership_node::key(1)), cipher_, env.random()),
+      envelope_(options.membership.seals, options.membership.label, membership_node::key(1),
+                cipher_, env.random()),
       core_(*this, *this, core_settings_of(env, boot, options), env.random(), now) {}
 
 bool wired_node::lives(const node_id& id) const {

@@ -129,7 +129,7 @@ class wired_node : public node,
   time_point now_;
   time_point written_at_;
   links::aead_openssl cipher_;
-  membership::envelope envelope_;
+  optional_envelope envelope_;
   gossamer::node::node_core core_;
   std::set<address> connected_;
   std::set<address> closing_;  // until the world reports the loss

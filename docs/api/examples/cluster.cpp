@@ -71,11 +71,9 @@ TEST(ApiCluster, Options) {
   options.cluster.forward_requests_max = 50'000;
   // end
   // example: cluster_options::link_queue_bytes_max, cluster_options::on_gap
-  // example: cluster_options::legacy_links
   // Above this many bytes for one peer, senders are slowed.
   options.cluster.link_queue_bytes_max = 64 << 20;
   options.cluster.on_gap = "reconnect";  // closes clients that may have missed events
-  options.cluster.legacy_links = false;  // only links with TLS
   // end
   // example: cluster_options::hold_time, cluster_options::members_min, cluster_options::join_time
   options.cluster.hold_time = 120s;  // how long events wait for a member that is cut off
@@ -104,7 +102,7 @@ TEST(ApiCluster, Options) {
 TEST(ApiCluster, Filtering) {
   auto options = node_options("a");
   // example: cluster_options::filter_by_room
-  options.cluster.filter_by_room = false;  // A `join` counts at once for the events of all nodes.
+  options.cluster.filter_by_room = true;  // Sockets must then join with join_synced.
   // end
   server io(options);
   EXPECT_TRUE(io.cluster().join());

@@ -32,12 +32,11 @@ struct guard_limits {
 
 class guarded_scribe final : public caf::io::scribe, public late_writer {
  public:
-  /// Without `tls` the stream is plain, for a node of an older release.
   guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits,
-                 std::shared_ptr<tls_stream> tls = nullptr);
+                 std::shared_ptr<tls_stream> tls);
 
   void ack_writes(bool) override {}  // Acks stay on, because `data_transferred` needs them.
-  std::vector<char>& wr_buf() override { return state_.tls != nullptr ? plain_ : stream_.wr_buf(); }
+  std::vector<char>& wr_buf() override { return plain_; }
   std::vector<char>& rd_buf() override { return stream_.rd_buf(); }
   void graceful_shutdown() override;
   [[nodiscard]] std::string addr() const override;

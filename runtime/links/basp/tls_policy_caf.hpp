@@ -1,5 +1,5 @@
-// Lets CAF's `stream_impl` read a link to another node through TLS, if the link has TLS. The policy
-// writes bytes unchanged, because `guarded_scribe` encrypts all messages of a turn together.
+// Lets CAF's `stream_impl` read a link to another node through TLS. The policy writes bytes
+// unchanged, because `guarded_scribe` encrypts all messages of a turn together.
 //
 // Runs on: the service lane.
 #pragma once
@@ -25,7 +25,7 @@ class tls_policy {
 
   /// What the policy shares with its connection.
   struct state {
-    std::shared_ptr<tls_stream> tls;  // Null stands for a plain stream.
+    std::shared_ptr<tls_stream> tls;
     std::atomic<bool> is_cut{false};
     std::uint64_t received = 0;  // The number of bytes read from the kernel.
   };
@@ -37,7 +37,6 @@ class tls_policy {
   rw_state read_some(std::size_t& size, int fd, void* output, std::size_t size_max) {
     size = 0;
     if (state_.is_cut) return rw_state::failure;
-    if (state_.tls == nullptr) return receive(size, fd, output, size_max);
     for (;;) {
       if (has_buffered()) {
         const auto plain_bytes = state_.tls->read(input_, {static_cast<char*>(output), size_max});
@@ -68,9 +67,7 @@ class tls_policy {
  private:
   static constexpr std::size_t buffer_bytes = 64U << 10U;
 
-  [[nodiscard]] bool has_buffered() const {
-    return !input_.empty() || (state_.tls != nullptr && state_.tls->has_decrypted());
-  }
+  [[nodiscard]] bool has_buffered() const { return !input_.empty() || state_.tls->has_decrypted(); }
 
   rw_state receive(std::size_t& size, int fd, void* output, std::size_t size_max) {
     const rw_state outcome = caf::policy::tcp::read_some(size, fd, output, size_max);

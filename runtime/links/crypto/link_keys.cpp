@@ -2,6 +2,7 @@
 // The cluster's label is the salt.
 #include "runtime/links/crypto/link_keys.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/links/crypto/hkdf.hpp"
 
 #include <algorithm>
@@ -11,7 +12,6 @@
 namespace gossamer::links {
 
 using membership::aead_key;
-using membership::encryption;
 
 namespace {
 
@@ -31,7 +31,6 @@ link_key derive_link_key(const aead_key& root_key, std::string_view label) {
   link_key new_key;
   std::copy_n(derived.begin(), new_key.key.size(), new_key.key.begin());
   new_key.id = link_key_id{number_of<std::uint32_t>(derived.data() + new_key.key.size())};
-  // The id 0 is reserved for nodes without a secret.
   if (new_key.id == no_secret) new_key.id = link_key_id{1};
   return new_key;
 }
@@ -60,18 +59,13 @@ std::string text_of(std::span<const link_key_id> ids) {
   return text;
 }
 
-link_keys::link_keys(std::string_view label, encryption mode, const membership::key_ring& ring) {
+link_keys::link_keys(std::string_view label, const membership::key_ring& ring) {
+  GOSSAMER_CHECK(!ring.empty());
   // The envelope of datagrams cuts long labels in the same way.
   label = label.substr(0, membership::envelope::label_bytes_max);
   label_hash_ = number_of<std::uint64_t>(
       hkdf<8>(text_of(aead_key{}), std::string(label), "gossamer link label").data());
-  if (mode == encryption::required) {
-    for (const aead_key& key : ring.keys()) keys_.push_back(derive_link_key(key, label));
-  }
-  if (!keys_.empty()) return;
-  link_key fallback_key = derive_link_key(aead_key{}, label);
-  fallback_key.id = no_secret;
-  keys_.push_back(fallback_key);
+  for (const aead_key& key : ring.keys()) keys_.push_back(derive_link_key(key, label));
 }
 
 std::vector<link_key_id> link_keys::ids() const {
@@ -84,16 +78,6 @@ const link_key* link_keys::find(link_key_id id) const {
   const auto found =
       std::find_if(keys_.begin(), keys_.end(), [&](const link_key& key) { return key.id == id; });
   return found == keys_.end() ? nullptr : &*found;
-}
-
-const link_key* link_keys::common(std::span<const link_key_id> peer_keys) const {
-  if (peer_keys.empty()) return nullptr;
-  if (const link_key* preferred = find(peer_keys.front())) return preferred;
-  // This node lacks the peer's primary key, so it tries its own keys, its primary key first.
-  for (const link_key& key : keys_) {
-    if (std::find(peer_keys.begin(), peer_keys.end(), key.id) != peer_keys.end()) return &key;
-  }
-  return nullptr;
 }
 
 }  // namespace gossamer::links

@@ -2,8 +2,7 @@
 // cluster's name, which keeps different clusters apart.
 //
 // All are derived with HKDF-SHA256 (RFC 5869), as `docs/internals/wire/links.md` describes. So
-// links never use a key that also seals datagrams. A node without a secret has a single key, which
-// is derived from the label alone. That key protects nothing, but lets all links work the same way.
+// links never use a key that also seals datagrams.
 //
 // Errors: a failure of OpenSSL itself fails a check.
 #pragma once
@@ -38,7 +37,7 @@ inline constexpr std::size_t secret_bytes_min = 16;
 
 /// Names a key without telling anything about it.
 enum class link_key_id : std::uint32_t {};
-/// The key of a node without a secret.
+/// No key has this id. A peer that offers it has no secret, and gets no link.
 inline constexpr link_key_id no_secret{0};
 
 /// Formats ids as `3f2a91c0 77b0c4d2`, with `none` for `no_secret`.
@@ -53,11 +52,11 @@ struct link_key {
 /// changes.
 class link_keys {
  public:
-  static constexpr std::size_t keys_max = membership::key_ring::keys_max + 1;
+  static constexpr std::size_t keys_max = membership::key_ring::keys_max;
 
-  /// `label`, `mode` and `ring` are those of the node's `membership::envelope`. So the steps that
-  /// rotate the key of datagrams also keep all links possible.
-  link_keys(std::string_view label, membership::encryption mode, const membership::key_ring& ring);
+  /// `label` and `ring` are those of the node's `membership::envelope`. So the steps that rotate
+  /// the key of datagrams also keep all links possible. The ring must not be empty.
+  link_keys(std::string_view label, const membership::key_ring& ring);
 
   /// The hash only helps to tell another cluster from a wrong key; the keys themselves depend on
   /// the label.
@@ -67,9 +66,6 @@ class link_keys {
   [[nodiscard]] std::vector<link_key_id> ids() const;
   /// Returns the key with this id, or null if this node does not have it.
   [[nodiscard]] const link_key* find(link_key_id id) const;
-  /// Chooses a key that both this node and a peer have, or returns null. It prefers the peer's
-  /// primary key, which is the first of `peer_keys`, and then this node's primary key.
-  [[nodiscard]] const link_key* common(std::span<const link_key_id> peer_keys) const;
 
  private:
   std::uint64_t label_hash_ = 0;

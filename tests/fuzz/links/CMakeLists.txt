@@ -1,2 +1,1 @@
-gossamer_fuzz(link_handshake_fuzz link_handshake_fuzz.cpp LIBS gossamer_links_pure)
 gossamer_fuzz(link_tls_fuzz link_tls_fuzz.cpp LIBS gossamer_links_pure)

@@ -19,8 +19,7 @@ using namespace gossamer::links;
 namespace {
 
 const link_keys& keys() {
-  static const link_keys made("label", membership::encryption::required,
-                              membership::key_ring({1, 2, 3}));
+  static const link_keys made("label", membership::key_ring({1, 2, 3}));
   return made;
 }
 

@@ -84,7 +84,7 @@ TABLE = {
 SERVERLESS = ("runtime/base", "runtime/sync", "gateway/outbound", "gateway/tokens")
 # They reach the server only through public headers, as a program could, and may include the folders of SERVERLESS.
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
-PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
+PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto")}
 PARTS |= {f"runtime/history/{part}": "runtime/history" for part in ("database", "memory")}
 PURE = ("runtime/affinity",
         "runtime/membership", "runtime/directory", "runtime/cluster", "runtime/recovery", "runtime/presence",

@@ -1,7 +1,6 @@
 // Two ends of a link's handshake in memory, and the bytes between them.
 #pragma once
 
-#include "runtime/links/legacy/link_handshake.hpp"
 #include "runtime/links/tls_handshake.hpp"
 
 #include <gtest/gtest.h>
@@ -16,7 +15,6 @@
 namespace gossamer::links {
 
 using membership::aead_key;
-using membership::encryption;
 
 inline aead_key key_of(std::uint8_t fill) {
   aead_key key;
@@ -25,11 +23,11 @@ inline aead_key key_of(std::uint8_t fill) {
 }
 
 /// The first key is the primary one.
-inline link_keys keys_of(std::initializer_list<std::uint8_t> fills, std::string_view label = "prod",
-                         encryption mode = encryption::required) {
+inline link_keys keys_of(std::initializer_list<std::uint8_t> fills,
+                         std::string_view label = "prod") {
   membership::key_ring ring;
   for (const std::uint8_t fill : fills) EXPECT_TRUE(ring.add(key_of(fill)).has_value());
-  return {label, mode, ring};
+  return {label, ring};
 }
 
 inline peer_info card_of(std::uint32_t n) {
@@ -66,28 +64,13 @@ struct stream {
   }
 };
 
-template <class Handshake>
-Handshake begin_handshake(link_end end, const peer_info& own, const link_keys& keys,
-                          random_source& random, std::size_t key_index = 0) {
-  if constexpr (std::is_same_v<Handshake, tls_handshake>) {
-    return tls_handshake(end, own, keys, key_index);
-  } else {
-    return link_handshake(end, own, keys, random);
-  }
-}
-
-template <class Handshake>
-class conversation_of {
+class conversation {
  public:
-  conversation_of(const link_keys& dialler_keys, const link_keys& acceptor_keys,
-                  const peer_info& dialler_card = card_of(1),
-                  const peer_info& acceptor_card = card_of(2), std::uint64_t seed = 1,
-                  std::size_t key_index = 0)
-      : random(seed),
-        dialler(begin_handshake<Handshake>(link_end::dialler, dialler_card, dialler_keys, random,
-                                           key_index)),
-        acceptor(
-            begin_handshake<Handshake>(link_end::acceptor, acceptor_card, acceptor_keys, random)) {}
+  conversation(const link_keys& dialler_keys, const link_keys& acceptor_keys,
+               const peer_info& dialler_card = card_of(1),
+               const peer_info& acceptor_card = card_of(2), std::size_t key_index = 0)
+      : dialler(link_end::dialler, dialler_card, dialler_keys, key_index),
+        acceptor(link_end::acceptor, acceptor_card, acceptor_keys) {}
 
   /// Carries bytes until both ends are silent.
   void run() {
@@ -102,9 +85,8 @@ class conversation_of {
     return dialler.phase() == handshake_phase::open && acceptor.phase() == handshake_phase::open;
   }
 
-  seeded_random random;
-  Handshake dialler;
-  Handshake acceptor;
+  tls_handshake dialler;
+  tls_handshake acceptor;
   stream from_dialler;
   stream from_acceptor;
   std::size_t piece = 4096;  // the largest number of bytes that arrive at once
@@ -120,7 +102,7 @@ class conversation_of {
     from_acceptor.add(acceptor.take_output() + next_layer);
   }
   /// True if a byte arrived.
-  bool carry(handshake& from, stream& way, handshake& to) {
+  bool carry(tls_handshake& from, stream& way, tls_handshake& to) {
     way.add(from.take_output());
     bool moved = false;
     while (to.wanted() != 0 && !way.unread().empty()) {
@@ -133,8 +115,5 @@ class conversation_of {
     return moved;
   }
 };
-
-using conversation = conversation_of<link_handshake>;
-using tls_conversation = conversation_of<tls_handshake>;
 
 }  // namespace gossamer::links

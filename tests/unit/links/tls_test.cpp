@@ -1,4 +1,4 @@
-// What only links with TLS do. handshake_test.cpp has what both handshakes do.
+// The encryption of links, and what their handshake does with keys and with damaged bytes.
 #include "tests/unit/links/conversation.hpp"
 
 #include <gtest/gtest.h>
@@ -65,19 +65,19 @@ TEST(TlsStream, RefusesChangedRepeatedAndMissingRecords) {
 }
 
 TEST(TlsHandshake, ShowsNoPeerInfoOnTheWire) {
-  tls_conversation c(keys_of({1}), keys_of({1}));
+  conversation c(keys_of({1}), keys_of({1}));
   c.run();
   ASSERT_TRUE(c.is_open());
   EXPECT_EQ((c.from_dialler.bytes + c.from_acceptor.bytes).find("transport"), std::string::npos);
-  EXPECT_EQ(c.dialler.release().key, keys_of({1}).ids().at(0));
+  EXPECT_EQ(c.dialler.release()->key(), keys_of({1}).ids().at(0));
 }
 
 TEST(TlsHandshake, SucceedsWithTheNextKeyDuringARotation) {
-  tls_conversation first(keys_of({2, 1}), keys_of({1}));
+  conversation first(keys_of({2, 1}), keys_of({1}));
   first.run();
   EXPECT_EQ(first.dialler_error, errc::secret_differs);
   EXPECT_EQ(first.acceptor_error, errc::other_key);
-  tls_conversation second(keys_of({2, 1}), keys_of({1}), card_of(1), card_of(2), 1, 1);
+  conversation second(keys_of({2, 1}), keys_of({1}), card_of(1), card_of(2), 1);
   second.run();
   EXPECT_TRUE(second.is_open());
 }
@@ -85,20 +85,17 @@ TEST(TlsHandshake, SucceedsWithTheNextKeyDuringARotation) {
 TEST(TlsHandshake, NamesTheKeysIfTheSecretsDiffer) {
   const link_keys ours = keys_of({1});
   const link_keys theirs = keys_of({2, 3});
-  tls_conversation c(ours, theirs);
+  conversation c(ours, theirs);
   c.run();
   EXPECT_EQ(c.dialler.failure_text(), "refused: secret differs (ours " + text_of(ours.ids()) + ")");
   EXPECT_EQ(c.acceptor.failure_text(), "refused: secret differs (its keys " + text_of(ours.ids()) +
                                            ", ours " + text_of(theirs.ids()) + ")");
-  tls_conversation without(keys_of({}), theirs);
-  without.run();
-  EXPECT_EQ(without.acceptor_error, errc::secret_differs);
 }
 
 TEST(TlsHandshake, OpensNothingForARecording) {
-  tls_conversation recorded(keys_of({1}), keys_of({1}));
+  conversation recorded(keys_of({1}), keys_of({1}));
   recorded.run();
-  tls_conversation again(keys_of({1}), keys_of({1}));
+  conversation again(keys_of({1}), keys_of({1}));
   (void)again.dialler.take_output();
   again.from_dialler.add(recorded.from_dialler.bytes);
   again.run();
@@ -106,12 +103,20 @@ TEST(TlsHandshake, OpensNothingForARecording) {
   EXPECT_FALSE(again.acceptor.peer().has_value());
 }
 
+TEST(TlsHandshake, RefusesOtherProtocolsAtTheirFirstByte) {
+  for (const std::string_view first : {"G", "g", "S"}) {
+    conversation c(keys_of({1}), keys_of({1}));
+    EXPECT_EQ(c.acceptor.receive(first).error(), errc::not_a_link);
+    EXPECT_EQ(c.acceptor.take_output(), "");
+  }
+}
+
 TEST(TlsHandshake, OpensNothingIfAByteIsChanged) {
-  tls_conversation whole(keys_of({1}), keys_of({1}));
+  conversation whole(keys_of({1}), keys_of({1}));
   whole.run();
   // TLS ignores the version in the header of a plain record; byte 5 is the first after it.
   for (std::size_t at = 5; at < whole.from_dialler.bytes.size(); ++at) {
-    tls_conversation c(keys_of({1}), keys_of({1}));
+    conversation c(keys_of({1}), keys_of({1}));
     c.from_dialler.damaged = at;
     c.from_dialler.damage = '\x01';
     c.run();

@@ -101,7 +101,7 @@ TEST(ClusterNode, BothDialAtTheSameTime) {
 TEST(ClusterNode, JoinsThroughNodesOfOtherVersions) {
   cluster_settings other = test_settings("a");
   other.versions = {1, 2, 2};
-  other.message_versions = {cluster::version_min, cluster::version_min};
+  other.message_versions = {cluster::version_min, cluster::version_max - 1};
   test_node a(other);
   test_node b(joining("b", a));
   for (test_node* const each : {&a, &b}) {
@@ -127,17 +127,6 @@ std::uint64_t failures(test_node& at, errc why) {
     const auto found = failed.find(why);
     return found == failed.end() ? 0 : found->second;
   });
-}
-
-TEST(ClusterNode, RefusesTheOldHandshakeIfItIsTurnedOff) {
-  cluster_settings strict = test_settings("a");
-  strict.legacy_links = false;
-  test_node a(strict);
-  cluster_settings old = joining("b", a);
-  old.message_versions = {1, 2};
-  test_node b(old);
-  EXPECT_TRUE(eventually([&] { return failures(a, errc::legacy_off) > 0; }));
-  EXPECT_THAT(a.linked(), ElementsAre("a"));
 }
 
 TEST(ClusterNode, ReplacesTheLinksOfARemovedKeyWithoutAGap) {

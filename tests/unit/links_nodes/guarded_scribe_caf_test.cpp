@@ -18,7 +18,14 @@ class GuardedScribe : public testing::Test {
     network.thread_id(std::this_thread::get_id());
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
     const guard_limits limits{1'000'000, 1'000'000};
-    scribe = caf::make_counted<guarded_scribe>(network, ends[0], limits);
+    const auto writer = std::make_shared<tls_stream>(link_end::dialler, keys);
+    std::string said;
+    for (tls_stream* const end : {writer.get(), &reader, writer.get(), &reader}) {
+      std::string_view input = said;
+      EXPECT_TRUE(end->handshake(input).has_value());
+      said = end->take_output();
+    }
+    scribe = caf::make_counted<guarded_scribe>(network, ends[0], limits, writer);
   }
   ~GuardedScribe() override {
     scribe->cut();
@@ -34,8 +41,11 @@ class GuardedScribe : public testing::Test {
   void read(std::size_t count) {
     std::vector<char> got(count);
     const auto size = ::read(ends[1], got.data(), got.size());
-    for (ssize_t i = 0; i < size; ++i) {
-      in_order = in_order && got[static_cast<std::size_t>(i)] == static_cast<char>(seen++);
+    std::string_view sealed(got.data(), size < 0 ? 0 : static_cast<std::size_t>(size));
+    std::vector<char> plain(count);
+    while (const std::size_t plain_bytes = reader.read(sealed, plain).value()) {
+      for (std::size_t i = 0; i < plain_bytes; ++i)
+        in_order = in_order && plain[i] == static_cast<char>(seen++);
     }
     for (int i = 0; i < 3; ++i) (void)network.try_run_once();
   }
@@ -43,6 +53,8 @@ class GuardedScribe : public testing::Test {
   caf::actor_system_config config;
   caf::actor_system system{config};
   lane_multiplexer network{&system};
+  link_keys keys{"", membership::key_ring(membership::aead_key{})};
+  tls_stream reader{link_end::acceptor, keys};
   int ends[2] = {-1, -1};
   caf::intrusive_ptr<guarded_scribe> scribe;
   std::size_t written = 0;

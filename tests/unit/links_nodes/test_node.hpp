@@ -33,7 +33,6 @@ inline cluster_settings test_settings(const std::string& name) {
   s.name = name;
   s.listen = loopback;
   s.label = "test";
-  s.encryption = membership::encryption::required;
   membership::aead_key key;
   key.fill(7);
   s.keys = membership::key_ring(key);

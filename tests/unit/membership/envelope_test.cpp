@@ -23,8 +23,8 @@ aead_nonce nonce_of(std::string_view text) {
 
 class GossipEnvelope : public ::testing::Test {
  protected:
-  envelope make(encryption mode, key_ring keys, std::string_view label = "prod") {
-    return {label, mode, std::move(keys), cipher, random};
+  envelope make(key_ring keys, std::string_view label = "prod") {
+    return {label, std::move(keys), cipher, random};
   }
   links::aead_openssl cipher;
   seeded_random random{1};
@@ -40,7 +40,7 @@ TEST_F(GossipEnvelope, MatchesTheTestVectorsOfXaes) {
 }
 
 TEST_F(GossipEnvelope, OpensWhatItSealed) {
-  envelope a = make(encryption::required, key_ring(key_of(1)));
+  envelope a = make(key_ring(key_of(1)));
   for (const std::string& text :
        {std::string(), std::string("x"), std::string(datagram_payload_max, 'y')}) {
     const std::string datagram = a.seal(text);
@@ -52,12 +52,12 @@ TEST_F(GossipEnvelope, OpensWhatItSealed) {
 
 /// 1,280 bytes less the headers of IPv6 and UDP.
 TEST_F(GossipEnvelope, SendsWhatFitsIntoThePacketsOfEveryIpv6Path) {
-  envelope a = make(encryption::required, key_ring(key_of(1)));
+  envelope a = make(key_ring(key_of(1)));
   EXPECT_EQ(a.seal(std::string(datagram_payload_sent_max, 'y')).size(), 1280U - 40U - 8U);
 }
 
 TEST_F(GossipEnvelope, RefusesEveryFlippedBit) {
-  envelope a = make(encryption::required, key_ring(key_of(1)));
+  envelope a = make(key_ring(key_of(1)));
   const std::string datagram = a.seal("hello");
   for (std::size_t bit = 0; bit < datagram.size() * 8; ++bit) {
     std::string damaged = datagram;
@@ -67,7 +67,7 @@ TEST_F(GossipEnvelope, RefusesEveryFlippedBit) {
 }
 
 TEST_F(GossipEnvelope, RefusesTruncationsAndGarbage) {
-  envelope a = make(encryption::required, key_ring(key_of(1)));
+  envelope a = make(key_ring(key_of(1)));
   const std::string datagram = a.seal("hello");
   for (std::size_t size = 0; size < datagram.size(); ++size) {
     EXPECT_FALSE(a.open(datagram.substr(0, size)).has_value());
@@ -77,30 +77,31 @@ TEST_F(GossipEnvelope, RefusesTruncationsAndGarbage) {
 }
 
 TEST_F(GossipEnvelope, DistinguishesAnotherClusterFromAWrongKey) {
-  envelope a = make(encryption::required, key_ring(key_of(1)));
-  envelope other_label = make(encryption::required, key_ring(key_of(1)), "staging");
-  envelope other_key = make(encryption::required, key_ring(key_of(2)));
+  envelope a = make(key_ring(key_of(1)));
+  envelope other_label = make(key_ring(key_of(1)), "staging");
+  envelope other_key = make(key_ring(key_of(2)));
   EXPECT_EQ(other_label.open(a.seal("x")).error(), errc::other_cluster);
   EXPECT_EQ(other_key.open(a.seal("x")).error(), errc::not_authentic);
-  envelope plain = make(encryption::off, {});
-  envelope plain_other = make(encryption::off, {}, "staging");
-  EXPECT_EQ(plain_other.open(plain.seal("x")).error(), errc::other_cluster);
-  EXPECT_EQ(a.open(plain.seal("x")).error(), errc::not_encrypted);
+}
+
+TEST_F(GossipEnvelope, RefusesAPlainDatagram) {
+  envelope a = make(key_ring(key_of(1)));
+  const std::string plain = "g\x10" + a.seal("").substr(2, 4) + std::string(100, 'x');
+  EXPECT_EQ(a.open(plain).error(), errc::not_an_envelope);
 }
 
 /// The hash of the label is only a hint. The label itself is authenticated.
 TEST_F(GossipEnvelope, AuthenticatesTheWholeLabelNotOnlyItsHash) {
   const std::string nonce(aead_nonce_bytes, 'n');
-  const std::string header = make(encryption::required, key_ring(key_of(1))).seal("").substr(0, 6);
+  const std::string header = make(key_ring(key_of(1))).seal("").substr(0, 6);
   const std::string forged =
       header + nonce + cipher.seal(key_of(1), nonce_of(nonce), header + "prud", "x");
-  EXPECT_EQ(make(encryption::required, key_ring(key_of(1))).open(forged).error(),
-            errc::not_authentic);
+  EXPECT_EQ(make(key_ring(key_of(1))).open(forged).error(), errc::not_authentic);
 }
 
 TEST_F(GossipEnvelope, RotatesKeysWithoutLosingDatagrams) {
-  envelope a = make(encryption::required, key_ring(key_of(1)));
-  envelope b = make(encryption::required, key_ring(key_of(1)));
+  envelope a = make(key_ring(key_of(1)));
+  envelope b = make(key_ring(key_of(1)));
   const auto both_ways = [&] {
     return a.open(b.seal("x")).has_value() && b.open(a.seal("x")).has_value();
   };
@@ -116,7 +117,7 @@ TEST_F(GossipEnvelope, RotatesKeysWithoutLosingDatagrams) {
     ASSERT_TRUE(e->keys().remove(key_of(1)).has_value());
     EXPECT_TRUE(both_ways());
   }
-  envelope old = make(encryption::required, key_ring(key_of(1)));
+  envelope old = make(key_ring(key_of(1)));
   EXPECT_FALSE(a.open(old.seal("x")).has_value());
 }
 
