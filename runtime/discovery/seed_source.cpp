@@ -174,7 +174,9 @@ checked<seed_source> parse_seed_source(std::string_view text) {
     rest.remove_prefix(program_prefix.size());
     auto program = parse_program(rest);
     if (!program) return refuse(program.error().text);
-    return seed_source{std::string(text), std::move(*program)};
+    // The name is for logs, and the arguments may have a password.
+    return seed_source{std::string(text.substr(0, text.find_first_of(" \t\r\v\f"))),
+                       std::move(*program)};
   }
   auto parsed = parse_entry(text);
   if (!parsed) return refuse(parsed.error().text);

@@ -47,7 +47,7 @@ struct seed_program {
 };
 
 struct seed_source {
-  std::string text;  // The source as the operator wrote it.
+  std::string text;  // The source as the operator wrote it, without the arguments of a program.
   std::variant<membership::address, dns_name, seed_file, seed_program> location;
 };
 

@@ -52,6 +52,7 @@ TEST(SeedSource, HasOneOfFiveForms) {
   EXPECT_EQ(parsed("srv:_gossamer._udp.example.com"), "service _gossamer._udp.example.com");
   EXPECT_EQ(parsed("file:/etc/my seeds"), "file /etc/my seeds");
   EXPECT_EQ(parsed("exec:/bin/find  --zone a"), "program </bin/find> <--zone> <a>");
+  EXPECT_EQ(parse_seed_source("exec:/bin/find --token a")->text, "exec:/bin/find");
   EXPECT_EQ(parsed(" seeds "), "name seeds 7946") << "blanks around it do not matter";
 }
 
