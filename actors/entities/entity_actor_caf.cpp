@@ -104,7 +104,7 @@ bool entity_actor::run_batch() {
   if (batch_rest_ == 0) batch_rest_ = waiting_.size();
   while (!is_busy()) {
     if (!waiting_.empty() && !home().has_entity_time()) {
-      if (!type().save && !type_->has_copies()) batch_rest_ = 0;
+      if (!type().save && !copies_changes()) batch_rest_ = 0;
       return false;
     }
     if (!run_next(wall)) break;
@@ -171,6 +171,8 @@ bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket&
   auto decoded = read_request(request).value_or(entity_request());
   auto handler = type_->handler(decoded.event);
   const bool is_coroutine = handler != nullptr && handler->start;
+  // Deferred changes could not be copied while the coroutine works on the state.
+  if (is_coroutine) defers_copies_ = false;
   if (is_coroutine && holds_answers()) return false;
   const auto new_run = std::make_shared<handler_run>(*this, key_, *type_, home());
   new_run->cause = cause;

@@ -8,6 +8,9 @@
 // A coroutine that takes too long is *abandoned*: it keeps the state that it works on, and the
 // entity continues with a snapshot from before the coroutine.
 //
+// While no other node could keep a copy, an entity writes its record once and then *defers* its
+// copies, so that a lone node does not encode the state for each call.
+//
 // Runs on: its lane; the callbacks that load and save run on the blocking pool. Each public
 // function that is not constant may destroy the actor.
 #pragma once
@@ -88,6 +91,8 @@ class entity_actor final : public lean_actor,
   /// Takes the state from the copies, unless the entity already has it or is writing a newer one.
   void restore(entities::record_value value);
   void on_copied(entities::write_result result);
+  /// Begins to copy the changes that it has deferred.
+  void copy_deferred();
   /// Fails the entity's calls, because the copies of its shard cannot be reached.
   void block();
   /// Saves unsaved changes and forgets the state, so that the next use loads it from the store.
@@ -182,6 +187,9 @@ class entity_actor final : public lean_actor,
   void erase_state(entity_stop reason);
   void on_moved_in();
   void forget_state();
+  [[nodiscard]] bool copies_changes() const {
+    return type_->has_copies() && (!defers_copies_ || shard().is_stopping);
+  }
   [[nodiscard]] bool holds_answers() const;
   void persist();
   void load(std::uint64_t fence);
@@ -210,6 +218,7 @@ class entity_actor final : public lean_actor,
   bool is_started_ = false;
   bool wants_stop_ = false;
   bool must_reload_ = false;
+  bool defers_copies_ = false;
   bool has_timer_run_last_ = false;
   bool runs_uncalled_hook_ = false;
   bool awaits_idleness_ = false;

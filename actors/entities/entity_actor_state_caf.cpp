@@ -60,19 +60,21 @@ void entity_actor::write_value(moved_entity& output) const {
 void entity_actor::drop_value() {
   run_stop_hook(entity_stop::replaced);
   value_.reset();
+  defers_copies_ = false;
 }
 
 void entity_actor::erase_state(entity_stop reason) {
   run_stop_hook(reason);
   value_ = type().make();
   state_.erase();
+  defers_copies_ = false;
   if (!holds_answers()) end_write();
 }
 
 // Returns true if answers must wait until the changes are saved or copied.
 bool entity_actor::holds_answers() const {
   return state_.is_unsaved() &&
-         (type_->has_copies() ||
+         (copies_changes() ||
           (type().save && (type().limits.saves_before_answer || state_.is_erased())));
 }
 
@@ -266,11 +268,17 @@ void entity_actor::on_copied(entities::write_result result) {
   if (busy_with_ != activity::copy || !state_.is_result_of_copy(result)) return;
   const bool is_refused = result.status == entities::write_status::refused;
   resume([&] {
+    defers_copies_ = type_->is_alone;  // This ends again if the state is refused or erased.
     if (state_.take_result(std::move(result))) return end_write();
     warn("was not copied", "another node has changed it");
     answer_held(is_refused ? call_status::unavailable : call_status::unknown);
     wants_stop_ = false;
   });
+}
+
+void entity_actor::copy_deferred() {
+  if (std::exchange(defers_copies_, false) && state_.is_unsaved() && busy_with_ != activity::copy)
+    copy();
 }
 
 void entity_actor::restore(entities::record_value value) {

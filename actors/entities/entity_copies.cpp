@@ -1,10 +1,12 @@
-// Passes the results of replication on to the entities of one type, and reports lost calls and
-// missing replicas in logs and metrics.
+// Passes writes and their results between the entities of one type and the replication, and reports
+// lost calls and missing replicas in logs and metrics.
 #include "actors/entities/entity_copies.hpp"
 
 #include "actors/entities/entity_driver.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/entities/moved_entities.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace gossamer::detail {
@@ -21,6 +23,62 @@ entities::record_node& entity_copies::core() {
   return core_;
 }
 
+void entity_copies::write(shards::shard_index shard, entities::record_write change) {
+  if (change.base == entities::record_write::any_base) transfer_stamps_.insert(change.value.stamp);
+  core().write(shard, std::move(change));
+}
+
+void entity_copies::on_given(const node_id& target, const entities::shard_part& part) {
+  const auto* const peer = members_.find(target);
+  if (peer == nullptr || peer->state != cluster::service_state::absent) return;
+  const auto given = entities::read_entities(part.entities.view());
+  GOSSAMER_CHECK(given.has_value());  // This node has encoded them.
+  for (const entities::moved_entity& moved : *given) {
+    if (moved.stamp == 0) continue;
+    // The deletion names its base, so it cannot remove a state that has come back meanwhile.
+    const std::uint64_t stamp = service_lane().random().next() / 2 + 1;
+    transfer_stamps_.insert(stamp);
+    has_given_records_ = true;
+    core().write(part.shard,
+                 {{moved.key, stamp}, moved.stamp, 0, service_lane().read_wall_clock()});
+  }
+}
+
+void entity_copies::on_roster(const cluster::roster& members) {
+  members_ = members;
+  if (type_ == nullptr || deferring_shard_count_ != 0) return;
+  if (type_->is_alone.exchange(false) && type_->entities != 0) return copy_deferred();
+  apply_roster();
+}
+
+// Each table posts its writes before its report, so all are in the records when the roster applies.
+void entity_copies::copy_deferred() {
+  const auto self = std::static_pointer_cast<entity_copies>(shared_from_this());
+  deferring_shard_count_ = shards::shard_count;
+  for (std::size_t i = 0; i < shards::shard_count; ++i) {
+    const auto shard = static_cast<shards::shard_index>(i);
+    type_->post_to_table(shard, 0, [self, shard](entity_table& table) {
+      table.copy_deferred(shard);
+      (void)self->service_lane().post([self] {
+        if (--self->deferring_shard_count_ == 0 && self->type_ != nullptr) self->apply_roster();
+      });
+    });
+  }
+}
+
+void entity_copies::apply_roster() {
+  core().set_roster(members_);
+  has_roster_changed_ = true;
+  // With `needs_quorum`, it is the write that fails if the quorum is missing.
+  type_->is_alone = !type_->definition().limits.needs_quorum &&
+                    std::ranges::none_of(members_.peers, &cluster::roster::peer::serves);
+}
+
+bool entity_copies::has_left() const {
+  return deferring_shard_count_ == 0 && core_.copies().has_left() &&
+         !(has_transfers() && members_.any(cluster::service_state::present));
+}
+
 void entity_copies::on_begin_leave() {
   is_leaving_ = true;
   set_leaving();
@@ -33,7 +91,8 @@ void entity_copies::close() {
 }
 
 time_point entity_copies::turn(time_point now) {
-  if (type_ == nullptr) return time_point::max();
+  // With an outdated roster, `tick` would restore shards of which a peer may have newer records.
+  if (type_ == nullptr || deferring_shard_count_ != 0) return time_point::max();
   const time_point next = core_.tick(now);
   if (next <= now) request_turn();
   const std::string& name = type_->definition().name;
@@ -77,6 +136,7 @@ void entity_copies::send(const node_id& target, bytes encoded) {
 
 void entity_copies::on_written(shards::shard_index shard, entities::write_result result) {
   if (type_ == nullptr) return;
+  if (transfer_stamps_.erase(result.stamp) != 0 && !has_transfers()) type_->request_turn();
   type_->post_to_table(shard, 0, [shard, result = std::move(result)](entity_table& table) mutable {
     table.on_copied(shard, std::move(result));
   });

@@ -51,10 +51,10 @@ entity_definition checked_type(entity_definition type) {
     problem = "due_keys needs load_with_timers and save_with_timers";
   } else if (limits.erase && !type.save) {
     problem = "erase needs load and save";
-  } else if (limits.copies < 1 || limits.copies > (type.save ? 1U : 3U)) {
-    problem = "copies must be 1 to 3, and 1 with a store";
-  } else if (limits.needs_quorum && limits.copies < 2) {
-    problem = "needs_quorum needs 2 or 3 copies";
+  } else if (limits.copies < 1 || limits.copies > 3) {
+    problem = "copies must be 1 to 3";
+  } else if (limits.needs_quorum && (limits.copies < 2 || type.save)) {
+    problem = "needs_quorum needs 2 or 3 copies, and no store";
   } else if (limits.move_timeout.count() <= 0 || limits.move_timeout > std::chrono::hours(24)) {
     problem = "move_timeout must be from 1 ms to 24 hours";
   } else if (limits.timeout.count() <= 0 || limits.timeout > std::chrono::hours(24)) {
@@ -114,7 +114,7 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
       is_host_(nodes == nullptr),
       core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout}) {
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
-  if (nodes != nullptr && type_.limits.copies > 1)
+  if (nodes != nullptr && type_.limits.copies > 1 && !type_.save)
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
   if (is_host_ && type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
   set_handler(entity_erase_event, {/*changes_state=*/true, [](void*, entity& self, const args&) {
@@ -166,7 +166,8 @@ std::optional<node::leftover> entity_driver::left_over() const {
       entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
   if (!type_.save && !has_given_all) {
     const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
-    const std::size_t sent_count = has_copies() ? 0 : core_.owners().in_transit_count();
+    const bool has_records = has_copies() && !copies_->has_given_records();
+    const std::size_t sent_count = has_records ? 0 : core_.owners().in_transit_count();
     const std::string items = count != 0 ? fmt::format("{} {}", count, description)
                                          : fmt::format("{} shards of {}", sent_count, description);
     if (count + sent_count != 0 && is_loss(items, core_.owners().roster()))
@@ -280,6 +281,7 @@ void entity_driver::answer(caller origin, call_status status, bytes values) {
 time_point entity_driver::turn(time_point now) {
   if (now >= core_.wake()) core_.tick(now);
   if (now >= find_due_at_) find_due_keys();
+  answer_leave_notices();
   if (closes_when_left_ && core_.owners().has_left()) is_closed_ = true;
   if (when_settled_ && !core_.owners().is_moving()) std::exchange(when_settled_, nullptr)();
   return std::min(core_.wake(), find_due_at_);
@@ -339,7 +341,22 @@ void entity_driver::on_lost(const node_id& peer_id) {
 }
 
 void entity_driver::send(const node_id& target, const entities::entity_message& message) {
+  const auto* const notice = std::get_if<entities::leave_notice>(&message);
+  if (notice != nullptr && notice->is_answer && has_copies()) {
+    leaving_peers_.insert(target);
+    return answer_leave_notices();
+  }
   service_driver::send(target, encode(message));
+  const auto* const part = std::get_if<entities::shard_part>(&message);
+  if (part != nullptr && has_copies()) copies_->on_given(target, *part);
+}
+
+// A leaving peer ends when it has this answer. The answer waits until the entities from nodes
+// without copies have theirs, so that a crash right after a roll loses none of them.
+void entity_driver::answer_leave_notices() {
+  if (leaving_peers_.empty() || import_count_ != 0 || copies_->has_transfers()) return;
+  for (const node_id& peer_id : std::exchange(leaving_peers_, {}))
+    service_driver::send(peer_id, entities::encode(entities::leave_notice{/*is_answer=*/true}));
 }
 
 std::uint64_t entity_driver::wall_microseconds() {
@@ -372,8 +389,10 @@ void entity_driver::stop_shard(shard_index shard) {
 void entity_driver::import(shard_index shard, bytes moved) {
   if (has_copies()) copies_->core().doubt(shard);
   const std::size_t cost = moved.size();
-  post_to_table(shard, cost, [shard, moved = std::move(moved)](entity_table& table) {
+  ++import_count_;
+  post_to_table(shard, cost, [this, shard, moved = std::move(moved)](entity_table& table) {
     table.import(shard, moved);
+    post_to_service([this](time_point) { --import_count_; });
   });
 }
 
@@ -410,7 +429,7 @@ void entity_driver::on_stopped(shard_index shard, std::vector<bytes> parts) {
 
 void entity_driver::copy(shard_index shard, entities::record_write write) {
   (void)service_lane().post([copies = copies_, shard, write = std::move(write)]() mutable {
-    copies->core().write(shard, std::move(write));
+    copies->write(shard, std::move(write));
   });
 }
 

@@ -21,6 +21,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <shared_mutex>
 #include <string>
 #include <unordered_map>
@@ -54,7 +55,7 @@ class entity_driver final : public node::service_driver,
   void close() override;
 
   [[nodiscard]] const entity_definition& definition() const override { return type_; }
-  /// Returns null if the type has only one copy, or the server has no cluster.
+  /// Returns null if the type has only one copy or a store, or the server has no cluster.
   [[nodiscard]] const entity_copies* copies() const { return copies_.get(); }
 
  private:
@@ -83,6 +84,7 @@ class entity_driver final : public node::service_driver,
   [[nodiscard]] time_point turn(time_point now) override;
   void host();
   void find_due_keys();
+  void answer_leave_notices();
   void close_tables(std::function<void()> done);
   void on_roster(const cluster::roster& members) override;
   void on_message(const node_id& sender, bytes message) override;
@@ -119,7 +121,7 @@ class entity_driver final : public node::service_driver,
   [[nodiscard]] bool may_fire_timers(time_point now) const override;
 
   const entity_definition type_;
-  std::shared_ptr<entity_copies> copies_;  // Null with one copy, or without a cluster.
+  std::shared_ptr<entity_copies> copies_;  // Null with one copy or a store, or without a cluster.
   std::vector<std::shared_ptr<lane>> lanes_;
   std::vector<std::unique_ptr<entity_table>> tables_;  // One table for each lane.
   const blocking_runner run_blocking_;
@@ -140,6 +142,8 @@ class entity_driver final : public node::service_driver,
   entities::sharding core_;
   std::unordered_map<std::uint64_t, caller> callers_;
   std::uint64_t last_call_ = 0;
+  std::size_t import_count_ = 0;  // The arrived parts whose entities have not begun their copies.
+  std::set<node_id> leaving_peers_;  // Their leave notices wait for an answer.
   bool closes_when_left_ = false;
   std::function<void()> when_settled_;  // Runs once no shard moves from or to this node.
 };

@@ -61,6 +61,9 @@ class entity_table {
 
     /// True for a test server without other nodes, for which no time passes while it stops.
     std::atomic<bool> is_time_frozen{false};
+    /// True while no other node could keep a copy, so that entities may defer their copies until
+    /// `copy_deferred`.
+    std::atomic<bool> is_alone{false};
     std::atomic<bool> has_coroutines{false};
     std::atomic<bool> has_start_hook{false};
     std::atomic<std::size_t> entities{0};
@@ -80,6 +83,8 @@ class entity_table {
   virtual void restore(shards::shard_index shard, std::vector<entities::record_value> records) = 0;
   virtual void suspend(shards::shard_index shard, bool is_blocked) = 0;
   virtual void on_copied(shards::shard_index shard, entities::write_result result) = 0;
+  /// Passes all changes whose copies were deferred to `owner::copy`. Clear `is_alone` before.
+  virtual void copy_deferred(shards::shard_index shard) = 0;
   /// Loads these entities for their timers, a few at a time. The keys replace those that the shard
   /// still has from an earlier call.
   virtual void wake(shards::shard_index shard, std::vector<std::string> keys) = 0;

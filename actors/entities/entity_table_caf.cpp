@@ -82,6 +82,11 @@ class lane_table final : public entity_table, public entity_home {
       actor->on_copied(std::move(result));
   }
 
+  void copy_deferred(shard_index shard) override {
+    for_each_in(shards_[shard], [](entity_actor& actor) { actor.copy_deferred(); });
+    if (!shards_[shard].entities.empty()) home_->end_slice();
+  }
+
   void wake(shard_index shard, std::vector<std::string> keys) override {
     due_[shard] = std::move(keys);
     wake_some();

@@ -79,8 +79,11 @@ bool entity_state::merge(moved_entity moved, bool is_busy) {
   }
   const std::uint64_t stamp = kind_.has_copies ? moved.stamp : 0;
   if (stamp != 0) moved.copy.unsaved_calls = 0;
-  // If either state has a record at the replicas, the present state stays until `restore` decides.
-  if (exists() && (stamp_ != 0 || stamp != 0 || !replaces(moved.copy, copy_, kind_.has_store))) {
+  // A state that has a record counts as changed against one from a node without copies.
+  entity_copy present = copy_;
+  if (exists() && stamp_ != 0 && present.unsaved_calls == 0) present.unsaved_calls = 1;
+  // If the moved state has a record at the replicas, the present one stays until `restore` decides.
+  if (exists() && (stamp != 0 || !replaces(moved.copy, present, kind_.has_store))) {
     copy_.fence = std::max(copy_.fence, moved.copy.fence);
     count_lost(moved.copy.unsaved_calls);
     return false;
@@ -90,7 +93,7 @@ bool entity_state::merge(moved_entity moved, bool is_busy) {
     return false;
   }
   if (exists()) moved.copy.fence = std::max(copy_.fence, moved.copy.fence);
-  count_lost(copy_.unsaved_calls);
+  count_lost(present.unsaved_calls);
   replace(std::move(moved));
   // An unsaved state was changed by a node without copies, so it may overwrite any record.
   stamp_ = kind_.has_copies && is_unsaved() ? record_write::any_base : stamp;

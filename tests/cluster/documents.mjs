@@ -9,7 +9,8 @@ import { runCases } from '../lib/stage.mjs';
 import { slowness } from '../lib/wait.mjs';
 
 const editors = 30;
-const copied = { COPIES: '2', GOSSAMER_CLUSTER_PROFILE: 'fast' };
+const fast = { GOSSAMER_CLUSTER_PROFILE: 'fast' };
+const oneCopy = { COPIES: '1' };
 const timerMax_ms = 2000;
 
 async function connect(stage, url) {
@@ -110,9 +111,9 @@ const roll = (ops, env) => async (stage, { documents }) => {
 };
 
 const cases = {
-  roll: roll(['append']),
-  roll_timers: roll(['append', 'schedule', 'relay']),
-  roll_copies: roll(['append', 'schedule', 'relay'], { COPIES: '2' }),
+  roll: roll(['append'], oneCopy),
+  roll_timers: roll(['append', 'schedule', 'relay'], oneCopy),
+  roll_copies: roll(['append', 'schedule', 'relay']),
 
   /** Without a store: nodes are added and stopped, two at once, and a document of 2 MB moves with the others. */
   async scale(stage, { documents }) {
@@ -131,9 +132,36 @@ const cases = {
     assert.ok((await reader.emitWithAck('open', 'large')).lines.join() === large.join(), 'the large document');
   },
 
+  /** With default options: one of three nodes is killed, and no document begins again. */
+  async crash(stage, { documents }) {
+    const [door, victim] = await stage.cluster(3);
+    const edits = await Edits.start(stage, door.url, documents);
+    assert.ok(await victim.metric('entities') > 0);
+    await victim.stop('SIGKILL');
+    await edits.check();
+    assert.deepEqual(edits.errors.filter((code) => code !== 'outcome_unknown'), []);
+  },
+
+  /** With default options: a node that has changed its documents alone is killed as soon as a second one is ready. */
+  async crash_first(stage, { documents }) {
+    const first = await stage.node();
+    const keys = Array.from({ length: documents }, (_, i) => `document ${i}`);
+    const lines = ['one', 'two', 'three'];
+    const writer = await connect(stage, first.url);
+    for (const line of lines) await Promise.all(keys.map((key) => writer.emitWithAck('append', key, line)));
+    const second = await stage.node();
+    await first.stop('SIGKILL');
+    const reader = await connect(stage, second.url);
+    for (const key of keys) {
+      let opened;
+      await until(async () => !(opened = await reader.emitWithAck('open', key)).error, `an owner for ${key}`);
+      assert.deepEqual(opened, { lines }, key);
+    }
+  },
+
   /** With SQLite: two of three nodes are killed, one after the other. */
   async kill(stage, { documents }) {
-    const env = { DATABASE: `${stage.folder}/documents.db`, GOSSAMER_CLUSTER_PROFILE: 'fast' };
+    const env = { DATABASE: `${stage.folder}/documents.db`, ...fast };
     const [door, ...others] = await stage.cluster(3, env);
     const edits = await Edits.start(stage, door.url, documents);
     for (const one of others) {
@@ -146,7 +174,7 @@ const cases = {
 
   /** With copies and timers: the same, but the second kill waits for the copies. */
   async kill_copies(stage, { documents }) {
-    const [door, ...others] = await stage.cluster(3, copied);
+    const [door, ...others] = await stage.cluster(3, fast);
     const edits = await Edits.start(stage, door.url, documents, ['append', 'schedule']);
     for (const one of others) {
       await edits.restored(stage);
@@ -158,7 +186,7 @@ const cases = {
 
   /** A paused node continues after the other one has fired its timers, and must not fire them again. */
   async pause_timers(stage) {
-    const [door, paused] = await stage.cluster(2, copied);
+    const [door, paused] = await stage.cluster(2, fast);
     const socket = await connect(stage, door.url);
     const fired = [];
     socket.on('reminder', (text) => fired.push(text));
@@ -189,16 +217,16 @@ const cases = {
 
   /** A roll turns the copies on, and then a node is killed. Some documents have had no call since before the roll. */
   async kill_upgraded(stage, { documents }) {
-    const old = await stage.cluster(3, { GOSSAMER_CLUSTER_PROFILE: 'fast' });
+    const old = await stage.cluster(3, { ...fast, ...oneCopy });
     const still = Array.from({ length: 100 }, (_, i) => `still ${i}`);
     const writer = await connect(stage, old[0].url);
     for (const key of still) assert.equal(await writer.emitWithAck('append', key, key), 1);
     writer.disconnect();
-    const door = await stage.node(copied);
+    const door = await stage.node(fast);
     const edits = await Edits.start(stage, door.url, documents, ['append', 'schedule']);
     for (const one of old) {
       await one.stop();
-      if (one !== old.at(-1)) await stage.node(copied);
+      if (one !== old.at(-1)) await stage.node(fast);
     }
     await edits.restored(stage);
     assert.deepEqual(edits.errors, []);

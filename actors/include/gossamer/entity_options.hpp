@@ -46,9 +46,10 @@ struct entity_options {
   std::size_t call_bytes_max = std::size_t{64} << 20U;
   /// A node with this many entities starts no more. It still takes the entities of a leaving node.
   std::size_t entities_max = 1'000'000;
-  /// The number of nodes that hold each state: 1 to 3, and 1 with a store. A call that changes the
-  /// state is answered when all these nodes have the change.
-  std::size_t copies = 1;
+  /// The number of nodes that hold each state, from 1 to 3, as far as that many host the type. A
+  /// call that changes the state is answered when all these nodes have the change. With 1, a crash
+  /// loses the states of its node. A type with a store keeps no copies, whatever this number is.
+  std::size_t copies = 2;
   /// When an entity must move or stop, it abandons a coroutine handler that has run for this time.
   /// At other times, the limit for such a handler is `timeout`.
   std::chrono::milliseconds move_timeout{3'000};
@@ -68,7 +69,7 @@ struct entity_options {
   std::function<bool(const std::string& key, std::uint64_t fence)> erase{};
   /// If true, a node that hears from fewer than `cluster_options::members_min` members runs no call
   /// and no timer. With a majority as that minimum, a partition loses no answered call. This option
-  /// needs `copies` above 1.
+  /// needs `copies` above 1, and no store.
   bool needs_quorum = false;
   /// Keeps the states and timers in the server's `options::store`, in place of all hooks above. A
   /// key then has at most 1,024 bytes.

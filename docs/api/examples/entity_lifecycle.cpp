@@ -65,7 +65,7 @@ TEST(ApiEntityLifecycle, Timers) {
 TEST(ApiEntityLifecycle, Copies) {
   gossamer::testing::server io;
   // example: entity_options::copies
-  const auto auctions = io.entities<auction>("auction", {.copies = 2});
+  const auto auctions = io.entities<auction>("auction", {.copies = 3});
   // end
   serve_bids(io, auctions);
   EXPECT_EQ(io.request("POST", "/bid/5").body, "true");
@@ -75,11 +75,12 @@ TEST(ApiEntityLifecycle, Copies) {
 TEST(ApiEntityLifecycle, Quorum) {
   gossamer::testing::server io;
   // example: entity_options::needs_quorum
-  const auto auctions = io.entities<auction>("auction", {.copies = 2, .needs_quorum = true});
+  const auto auctions = io.entities<auction>("auction", {.needs_quorum = true});
   // end
   serve_bids(io, auctions);
   EXPECT_EQ(io.request("POST", "/bid/5").body, "true");
-  EXPECT_THROW((void)io.entities<auction>("single", {.needs_quorum = true}), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<auction>("single", {.copies = 1, .needs_quorum = true}),
+               std::invalid_argument);
 }
 
 struct account {

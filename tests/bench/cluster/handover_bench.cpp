@@ -127,8 +127,8 @@ double sessions_ms(std::size_t count) {
 /// Half of them move when `b` joins, and the others when `a` stops.
 double longest_turn_ms(std::size_t count) {
   const auto define = [](gossamer::server& io) {
-    return io.entities<account>("account").on(
-        set_text, [](account& state, std::string given) { state.text = std::move(given); });
+    return io.entities<account>("account", {.copies = 1})
+        .on(set_text, [](account& state, std::string given) { state.text = std::move(given); });
   };
   open_server a(node("a", {}));
   const auto here = define(a);

@@ -185,6 +185,8 @@ TEST_F(EntitiesAlone, RefuseBadOptions) {
   EXPECT_THROW((void)io.entities<tally>("x", {.save = store.hooks().save}), std::invalid_argument);
   EXPECT_THROW((void)io.entities<tally>("x", {.timeout = 0ms}), std::invalid_argument);
   EXPECT_THROW((void)io.entities<tally>("x", {.calls_max = 0}), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<tally>("x", {.copies = 0}), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<tally>("x", {.copies = 4}), std::invalid_argument);
 }
 
 TEST_F(EntitiesAlone, AnswerAfterTheSaveAndSaveNothingForReaders) {
@@ -421,9 +423,11 @@ class merging_entities : public ::testing::Test {
  protected:
   static constexpr int key_count = 32;
 
-  void start(const entity_options<tally>& how) {
+  void start(const entity_options<tally>& how) { start(how, how); }
+  void start(const entity_options<tally>& earlier_options,
+             const entity_options<tally>& later_options) {
     for (server* const io : {&earlier, &later}) {
-      types.push_back(tallies_of(*io, how));
+      types.push_back(tallies_of(*io, io == &earlier ? earlier_options : later_options));
       ASSERT_TRUE(io->cluster().join());
       ASSERT_TRUE(awaited(types.back().call("begins its term", end_it)));
       ASSERT_TRUE(io->listen_ops({"127.0.0.1", 0}));
@@ -474,6 +478,28 @@ TEST_F(MergingEntities, KeepTheEarlierOfTwoChangedCopiesAndCountTheLostCalls) {
   add_to_all(1, 2);
   add_to_all(1, 3);
   expect_after_merge({1}, std::uint64_t{2} * key_count);
+}
+
+TEST_F(MergingEntities, KeepTheEarlierOfTwoChangedStatesWithoutCopies) {
+  start({.copies = 1}, {.copies = 1});
+  add_to_all(0, 1);
+  add_to_all(1, 2);
+  add_to_all(1, 3);
+  expect_after_merge({1}, std::uint64_t{2} * key_count);
+}
+
+TEST_F(MergingEntities, KeepAChangedStateWithoutCopiesOverOneThatWasOnlyRead) {
+  start({.copies = 1}, {.copies = 1});
+  ASSERT_TRUE(all_have(0, {}));
+  add_to_all(1, 2);
+  expect_after_merge({2}, 0);
+}
+
+TEST_F(MergingEntities, KeepTheEarlierStateAlthoughOnlyTheLaterHasCopies) {
+  start({.copies = 1}, {});
+  add_to_all(0, 1);
+  add_to_all(1, 2);
+  expect_after_merge({1}, key_count);
 }
 
 TEST_F(MergingEntities, LoadWhatTheOtherSideHasSavedAndStopped) {

@@ -9,6 +9,27 @@
 #include <gossamer/testing.hpp>
 #include <map>
 
+namespace gossamer::testing::stateful {
+/// A number that counts how often it is written as JSON.
+struct watched_number {
+  int value = 0;
+  static inline int write_count = 0;
+};
+}  // namespace gossamer::testing::stateful
+
+template <>
+struct gossamer::json_codec<gossamer::testing::stateful::watched_number> {
+  using number = testing::stateful::watched_number;
+  static std::string expects() { return "integer"; }
+  static bool read(json_reader& reader, number& output) {
+    return json_codec<int>::read(reader, output.value);
+  }
+  static void write(json_writer& writer, const number& input) {
+    ++number::write_count;
+    json_codec<int>::write(writer, input.value);
+  }
+};
+
 namespace gossamer::testing {
 namespace stateful {
 
@@ -169,6 +190,61 @@ TEST_P(Entity, StaysGoneAfterEraseOrStop) {
   EXPECT_THAT(journal, ElementsAre("x", "x", "y", "z"));
 }
 
+TEST_P(Entity, StaysGoneAfterItHasEndedOnANodeWithOtherCopies) {
+  add_node();
+  add_node();
+  for (int i = 0; i < 40; ++i) ask(std::to_string(i), note, "x");
+  limits.copies = 3 - GetParam();
+  ASSERT_GT(add_node().all.count(), 0U);
+  for (int i = 0; i < 40; ++i) ASSERT_EQ(ask(std::to_string(i), halt), "x");
+  EXPECT_TRUE(nodes.back().io.stop().clean);
+  nodes.pop_back();
+  for (int i = 0; i < 40; ++i) EXPECT_EQ(ask(std::to_string(i), show), "") << i;
+}
+
+TEST_P(Entity, KeepsTheChangesOfALoneNodeThroughNodesWithOtherCopies) {
+  add_node();
+  for (const char* letter : {"a", "b", "c"}) {
+    for (int i = 0; i < 120; ++i) ask(std::to_string(i % 40), note, letter);
+    limits.copies = 3 - limits.copies;
+    add_node();
+    EXPECT_TRUE(nodes.front().io.stop().clean);
+    nodes.pop_front();
+  }
+  for (int i = 0; i < 40; ++i) EXPECT_EQ(ask(std::to_string(i), show), "aaabbbccc") << i;
+}
+
+struct meter {
+  watched_number reading;
+};
+BOOST_DESCRIBE_STRUCT(meter, (), (reading))
+
+TEST(LoneEntity, IsEncodedOnceUntilASecondNodeHostsItsType) {
+  static constexpr gossamer::event<int()> raise{"raise"};
+  const auto host = [](const entity_type<meter>& meters) {
+    meters.on(raise, [](meter& state) { return ++state.reading.value; });
+  };
+  world time;
+  options settings;
+  settings.cluster.listen = "memory";
+  server first(time, settings);
+  server second(time, settings);
+  const auto meters = first.entities<meter>("meter");
+  const auto called_meters = second.entities<meter>("meter");
+  host(meters);
+  second.http().post("/", [called_meters] { return called_meters.call("k", raise); });
+  time.advance(100ms);
+  watched_number::write_count = 0;
+  for (int i = 1; i <= 20; ++i) ASSERT_EQ(second.request("POST", "/").body, std::to_string(i));
+  EXPECT_EQ(watched_number::write_count, 1);
+
+  host(called_meters);
+  time.advance(100ms);
+  watched_number::write_count = 0;
+  for (int i = 21; i <= 40; ++i) ASSERT_EQ(second.request("POST", "/").body, std::to_string(i));
+  EXPECT_EQ(watched_number::write_count, 20);
+}
+
 TEST_P(Entity, TakesOneCallAtATime) {
   add_node();
   ask("k", plan, "t", 50);
@@ -327,7 +403,7 @@ TEST_P(Entity, FiresOtherTimersBesideOneThatHangs) {
 }
 
 using StoredEntity = notes_test;
-INSTANTIATE_TEST_SUITE_P(WithCopies, StoredEntity, ::testing::Values(1));
+INSTANTIATE_TEST_SUITE_P(WithCopies, StoredEntity, ::testing::Values(1, 2));
 
 TEST_P(StoredEntity, FiresItsTimerAfterAllNodesRestart) {
   use_store();
@@ -369,7 +445,7 @@ TEST_P(StoredEntity, RefusesATimerThatItsStoreWouldLose) {
   limits.save = [](const std::string&, const notes&, std::uint64_t) { return true; };
   add_node();
   EXPECT_EQ(ask("k", plan, "t", 100), "request_failed");
-  limits.copies = 2;
+  limits.needs_quorum = true;
   EXPECT_THROW((void)nodes.back().io.entities<notes>("both", limits), std::invalid_argument);
 }
 
