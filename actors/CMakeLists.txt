@@ -19,7 +19,8 @@ add_library(gossamer_actors STATIC
   supervision/actor_service_caf.cpp supervision/request_tracker_caf.cpp supervision/stable_handle_caf.cpp
   supervision/supervisor_caf.cpp
   sending/message_types_caf.cpp
-  sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/operators.cpp
+  sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/lane_holds.cpp
+  sending/operators.cpp
   sending/socket_operations.cpp sending/requests_caf.cpp sending/room_actors_caf.cpp sending/room_groups_caf.cpp
   sending/server_events.cpp sending/snapshot.cpp sending/socket_commands.cpp
   table/callback_scope.cpp table/names.cpp table/nsp_cell.cpp table/nsp_core.cpp table/server_core.cpp table/socket_core.cpp

@@ -5,6 +5,7 @@
 #include "actors/handlers/room_events.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "actors/sending/acks.hpp"
+#include "actors/sending/lane_holds.hpp"
 #include "actors/table/server_core.hpp"
 
 namespace gossamer::detail {
@@ -26,6 +27,7 @@ void end_socket(socket_core& socket, disconnect_reason reason) {
   // socket before it leaves them.
   const bool is_away = recovery != nullptr && recovery->leave(socket, reason);
   socket.state = socket_state::closed;
+  drop_hold(socket);
   leave_all_rooms(socket);
   if (was_connected) {
     dispatch_own_room(socket, room_change::deleted);

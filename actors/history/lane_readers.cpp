@@ -5,6 +5,7 @@
 #include "actors/handlers/user_call.hpp"
 #include "actors/history/public_forms.hpp"
 #include "actors/sending/emit.hpp"
+#include "actors/sending/lane_holds.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/data_types.hpp"
 #include "runtime/base/accounts.hpp"
@@ -166,6 +167,7 @@ void lane_readers::add(socket_core& socket, std::string_view room, const reader_
   if (!is_new) return;
   entry->second.socket = &socket;
   entry->second.state = state;
+  if (!state.has_start() && !state.cursor) entry->second.state.from_time = held_since(socket, room);
   table_->add(entry->second, room, wall_microseconds());
   request_turn();
 }

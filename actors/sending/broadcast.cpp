@@ -5,6 +5,7 @@
 #include "actors/adapter/other_nodes.hpp"
 #include "actors/handlers/dispatch.hpp"
 #include "actors/sending/emit.hpp"
+#include "actors/sending/lane_holds.hpp"
 #include "actors/sending/room_actors.hpp"
 #include "actors/socketio/read_back.hpp"
 #include "gossamer/detail/operations.hpp"
@@ -117,7 +118,9 @@ void fan_out_as(const selection_job& job, lane_index current_lane, lane_event& e
       leftovers.over_limit.push_back(socket.ref());
     }
   };
-  job.each<is_stored>(current_lane, send);
+  const auto mark = job.each<is_stored>(current_lane, send);
+  if (job.nsp.shard(current_lane).holds != nullptr)
+    hold_broadcast(job, current_lane, event.original(), mark);
   auto& counts = job.nsp.server().counts(current_lane);
   counts.events_sent.add(sent_count);
   counts.volatile_dropped.add(dropped_count);

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -47,6 +48,8 @@ struct selection_job {
   std::vector<own_room> ids;
   std::vector<rooms::room_ptr> except;
   std::vector<own_room> except_ids;
+  /// The job has these names only if the namespace has holds, which may then keep its event.
+  std::optional<std::vector<std::string>> except_names;
   std::optional<socket_ref> sender;
   const void* by_actor = nullptr;  // The actor that emits, or null.
   emit_flags flags;
@@ -70,6 +73,7 @@ struct selection_job {
     resolve(selection.sockets.rooms, rooms, ids);
     resolve(selection.sockets.except, except, except_ids);
     if (cluster::is_exact(selection.sockets.except)) rooms.clear();
+    if (nsp.hold_count != 0) except_names = selection.sockets.except;
     if (socket_tracer* const tracer = target_nsp.server().tracer)
       trace = tracer->begin_emit(target_nsp, selection);
   }
@@ -89,8 +93,9 @@ struct selection_job {
                      : lanes();
   }
 
-  /// Returns false if the selection certainly has no socket on this lane.
+  /// Returns false if the selection certainly has no socket and no hold on this lane.
   [[nodiscard]] bool has_sockets(lane_index current_lane) const {
+    if (except_names && nsp.shard(current_lane).holds != nullptr) return true;
     if (whole_nsp) return !nsp.shard(current_lane).sockets.empty();
     return !ids.empty() ||
            std::any_of(rooms.begin(), rooms.end(), [current_lane](const auto& room) {
@@ -101,11 +106,11 @@ struct selection_job {
   /// Calls `visit(socket_core&)` once for each selected open socket on this lane. `closing_too`
   /// adds the sockets whose `disconnecting` handlers run, or that a command is about to end.
   /// `connecting_too` adds the sockets that middleware has put into a room. `visit` must not change
-  /// rooms.
+  /// rooms. Returns the `fan_out_mark` of the sockets that were visited or excluded.
   template <bool closing_too = false, bool connecting_too = false, class Visit>
-  void each(lane_index current_lane, Visit&& visit) const {
-    if (skips_sockets) return;
+  std::uint64_t each(lane_index current_lane, Visit&& visit) const {
     const auto mark = next_mark();
+    if (skips_sockets) return mark;
     const auto exclude = [mark](rooms::member& member) { member.fan_out_mark = mark; };
     for (const auto& room : except) room->each(current_lane, exclude);
     for (const auto& id : except_ids) {
@@ -132,12 +137,13 @@ struct selection_job {
         if (i + 8 < count) __builtin_prefetch(sockets[i + 8]);
         visit_once(*sockets[i]);
       }
-      return;
+      return mark;
     }
     for (const auto& room : rooms) room->each(current_lane, visit_once);
     for (const auto& id : ids) {
       if (auto* socket = find(current_lane, id)) visit_once(*socket);
     }
+    return mark;
   }
 
  private:
@@ -163,7 +169,8 @@ struct selection_job {
   }
   /// Returns true if `lane` may have selected sockets. Any thread.
   [[nodiscard]] bool concerns(lane_index lane) const {
-    if (whole_nsp) return nsp.shard(lane).count.load(std::memory_order_acquire) != 0;
+    if (whole_nsp)
+      return except_names || nsp.shard(lane).count.load(std::memory_order_acquire) != 0;
     for (const auto& room : rooms) {
       if (!room->idle_on(lane)) return true;
     }

@@ -6,6 +6,7 @@
 #include "actors/adapter/other_nodes.hpp"
 #include "actors/handlers/user_call.hpp"
 #include "actors/sending/broadcast.hpp"
+#include "actors/sending/lane_holds.hpp"
 #include "actors/sending/socket_endings.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "runtime/base/check.hpp"
@@ -199,6 +200,8 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
           } else {
             (void)join(socket_handle, joined->names);
           }
+          // The later events of these rooms must not overtake those that a hold has kept.
+          if (auto* const socket = job.nsp.server().find(socket_handle)) send_held_events(*socket);
         }
         joined->withdraw(current_lane);
       });

@@ -52,6 +52,11 @@ class lane_promises {
   std::vector<rooms::room_ptr> rooms_;
 };
 
+/// Waits until the other nodes know the socket's id and these rooms, and returns the nodes that
+/// have not confirmed them.
+[[nodiscard]] task<std::vector<std::string>> wait_until_joined(socket_ref socket_handle,
+                                                               std::vector<std::string> names);
+
 /// Takes the socket out of the rooms. Unlike `leave`, it does not note them in `socket_core::left`,
 /// which protects against late joins.
 /// Runs on: its lane.

@@ -82,13 +82,13 @@ void when_joined(const socket_ref& socket_handle, std::vector<std::string> names
   done({});
 }
 
+}  // namespace
+
 task<std::vector<std::string>> wait_until_joined(socket_ref socket_handle,
                                                  std::vector<std::string> names) {
   co_return co_await completion<std::vector<std::string>>(
       [&](auto done) { when_joined(socket_handle, std::move(names), std::move(done)); });
 }
-
-}  // namespace
 
 task<std::vector<std::string>> join_synced(const socket_ref& socket_handle,
                                            std::vector<std::string> names) {

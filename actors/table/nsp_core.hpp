@@ -30,6 +30,7 @@
 
 namespace gossamer::detail {
 
+struct lane_holds;
 class member_observer;
 class server_core;
 
@@ -79,6 +80,7 @@ struct alignas(64) nsp_shard {
   std::vector<socket_core*> sockets;
   boost::unordered_flat_set<socket_core*, socket_by_id, socket_same_id> by_id;
   std::atomic<std::uint32_t> count{0};  // The lane's sockets, plus its sessions that are away.
+  std::shared_ptr<lane_holds> holds;    // Null without holds; see sending/lane_holds.hpp.
 };
 
 /// Says whether a namespace name belongs to a parent namespace; may answer later, from any thread.
@@ -145,6 +147,8 @@ class nsp_core final : private rooms::room_watcher {
 
   /// The observer is set at most once, and outlives the sockets. Any thread.
   std::atomic<member_observer*> observer{nullptr};
+  /// The number of holds on all lanes. Any thread.
+  std::atomic<std::size_t> hold_count{0};
   /// Only parent namespaces have a matcher. Their children are made on demand and take over their
   /// handlers.
   nsp_matcher matcher;

@@ -10,7 +10,7 @@ function(backend_suites)
   endforeach()
 endfunction()
 
-backend_suites(NAMES admission api history hooks issuers module notices presence recovery trace whispers
+backend_suites(NAMES admission api history hooks issuers module notices pending_hooks presence recovery trace whispers
   OPTIONS LABEL conformance TIER default COST 10)
 backend_suites(NAMES admission_cases bursts client_limits logs module_pages tokens OPTIONS LABEL conformance TIER extended COST 10)
 backend_suites(NAMES access clocks drain fairness python_guide revocation room_revocation scale

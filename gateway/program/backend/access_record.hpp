@@ -20,7 +20,7 @@ struct access_record {
   std::optional<backend::removed_rooms> removed_rooms{};
   /// The rooms that the socket had at its disconnect, without those of its id and its user.
   names last_rooms{};
-  /// The rooms that admission has withheld, because `leave` with `until` bars the token from them.
+  /// The rooms that admission has withheld, because `leave` bars the token from them.
   std::optional<names> barred_rooms{};
   /// The barred rooms into which the API or a hook has put the socket nevertheless.
   std::optional<names> given_back{};

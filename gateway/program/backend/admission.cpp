@@ -120,6 +120,7 @@ void log_connect(context& app, const socket& client, const admission_facts& fact
 void close_late(context& app, const socket& client, time_point began) {
   const auto left = std::chrono::ceil<milliseconds>(began + app.config.hook_timeout - clock::now());
   if (client.stop_token().stop_requested()) return;
+  detail::end_hold(client.ref());
   auto closing = std::make_shared<delayed_close>();
   closing->call =
       app.io.after(std::max(left, milliseconds(0)), [client] { client.close_connection(); });
@@ -168,7 +169,11 @@ void serve_admission(const context_ptr& app) {
     return admit_client(*app, client, proceed);
   });
   app->io.on_connection([app](const socket& client) {
+    // The library may connect the socket in a later turn than that of the decision.
+    if (detail::state_of_hold(client.ref()) == detail::hold_state::overflowed)
+      return close_for(*app, client, "overloaded");
     send_initial_events(client, std::exchange(state_of(client).first_events, {}));
+    detail::end_hold(client.ref());
     replay_auth_history(*app, client);
     watch_expiry(*app, client);
   });
@@ -183,7 +188,10 @@ task<std::optional<denial>> refresh(context& app, socket client, std::string tok
   admission_attempt attempt(app, client, std::move(token), /*is_refresh=*/true);
   admission_decision decision = co_await attempt.advance();
   if (decision.step == admission_step::close) close_for(app, client, "outdated");
-  if (decision.step != admission_step::admit) co_return decision.error;
+  if (decision.step != admission_step::admit) {
+    detail::end_hold(client.ref());
+    co_return decision.error;
+  }
   room_plan& plan = *decision.plan;
   store_grant(client, state_of(client), std::move(plan.record), attempt.facts());
   client.leave(plan.rooms_to_leave);
@@ -198,6 +206,7 @@ task<std::optional<denial>> refresh(context& app, socket client, std::string tok
   if (!gained_rooms.empty()) note_access(app, client, "joined", "refresh", std::move(gained_rooms));
   watch_expiry(app, client);
   auto joining = client.join_synced(plan.rooms_to_join);
+  detail::end_hold(client.ref());
   co_await joining;
   co_return std::nullopt;
 }

@@ -10,19 +10,6 @@
 #include <utility>
 
 namespace gossamer::backend {
-namespace {
-
-void warn_of_audience(context& app, std::string_view claims) {
-  if (!app.config.auth_audience.empty() || app.has_warned_of_audience ||
-      !tokens::has_audience(claims))
-    return;
-  if (app.has_warned_of_audience.exchange(true)) return;
-  app.facts.log.warn(
-      "a token has aud, but auth_audience is not set: tokens that this key signs for other "
-      "applications are admitted too");
-}
-
-}  // namespace
 
 admission_attempt::admission_attempt(context& app, const socket& client,
                                      std::optional<std::string> token_text, bool is_refresh)
@@ -69,6 +56,8 @@ std::string admission_attempt::claimed_user() const {
 void admission_attempt::observe_socket() {
   facts_.has_ended = client_.stop_token().stop_requested() || (is_refresh_ && !client_.connected());
   if (facts_.has_ended) return;
+  facts_.has_lost_events =
+      facts_.reply && detail::state_of_hold(client_.ref()) == detail::hold_state::overflowed;
   if (is_refresh_) {
     facts_.kind = admission_kind::refresh;
     facts_.earlier = &state_of(client_);
@@ -86,7 +75,7 @@ task<> admission_attempt::check_token() {
   outcome<token> checked = co_await checking;
   facts_.add_token(std::move(checked), wall_seconds());
   if (const token* const presented = facts_.valid_token())
-    warn_of_audience(app_, presented->claims_json);
+    note_token_life(app_, presented->iat, presented->exp);
 }
 
 // Sets the fact to false only if each of the users is known not to be revoked.
@@ -102,8 +91,14 @@ task<> admission_attempt::check_revocation(std::optional<outcome<bool>>& fact) {
 }
 
 task<> admission_attempt::ask_hook() {
+  auto holding = hold_events(app_, client_, granted_rooms(facts_.granted));
+  co_await holding;
+  if (client_.stop_token().stop_requested()) co_return;
   grant combined;
-  const std::function body = [this] { return hook_body(); };
+  const std::function body = [this] {
+    detail::restart_hold(client_.ref());
+    return hook_body();
+  };
   const std::function is_outdated = [&](const hook_reply& reply, const removal_range& range) {
     combined = facts_.granted;
     apply_reply(reply, combined);
@@ -116,6 +111,10 @@ task<> admission_attempt::ask_hook() {
   if (facts_.reply->result != hook_result::ok) co_return;
   facts_.granted = std::move(combined);
   facts_.granted_at = wall_seconds();
+  detail::extend_hold(client_.ref(), granted_rooms(facts_.granted));
+  // The hook may have checked a credential that gossamer cannot read.
+  if (facts_.valid_token() == nullptr && facts_.granted.exp)
+    note_token_life(app_, facts_.iat(), *facts_.granted.exp);
 }
 
 task<> admission_attempt::find_bars() {
@@ -136,12 +135,6 @@ task<> admission_attempt::find_bars() {
 
 std::string admission_attempt::hook_body() const {
   const handshake greeting = client_.handshake();
-  if (app_.facts.log.enabled(log_level::debug) &&
-      is_foreign_origin(greeting.info(), app_.facts.cors_origins)) {
-    app_.facts.log.debug(
-        "cookies withheld id={} reason=its page is not in cors_origins, or it uses JSONP",
-        id_for_log(client_));
-  }
   std::string auth(greeting.auth_args().items());
   if (is_refresh_) {
     boost::json::value renewed = greeting.auth();
@@ -156,7 +149,7 @@ std::string admission_attempt::hook_body() const {
   return connect_body({socket_text, auth.empty() ? "{}" : std::string_view(auth),
                        presented != nullptr ? std::string_view(presented->claims_json) : "null",
                        greeting.info(), is_refresh_},
-                      app_.config.hook_headers, app_.facts.cors_origins);
+                      app_.config.hook_headers);
 }
 
 // Returns true if a room has been barred since `find_bars`.

@@ -1,5 +1,6 @@
 // Gathers the facts that admission_decision.hpp asks for, in one connect or refresh: it checks the
 // token, calls the `connect` hook, and looks up revocations and removals. It decides nothing.
+// Before it asks the hook, it begins a hold for the socket's events, which the caller must end.
 //
 // Runs on: the socket's lane.
 #pragma once

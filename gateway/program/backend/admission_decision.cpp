@@ -186,6 +186,7 @@ admission_decision decide_connect(const admission_facts& facts, const settings& 
     return deny(failure{"too_many_sockets", "this user has too many sockets"});
   if (const auto decision = judge_revocation(facts)) return *decision;
   if (const auto decision = judge_removals(facts)) return *decision;
+  if (facts.has_lost_events) return deny(too_many_held_events());
   return go_to(admission_step::admit);
 }
 
@@ -201,6 +202,7 @@ admission_decision decide_refresh(const admission_facts& facts, const settings& 
   if (count_after_refresh(facts, lost_rooms) > config.socket_rooms_max)
     return deny(too_many_rooms());
   if (const auto decision = judge_removals(facts)) return *decision;
+  if (facts.has_lost_events) return deny(too_many_held_events());
   room_plan plan = plan_grant(earlier, facts);
   plan.rooms_to_leave = std::move(lost_rooms);
   return {.step = admission_step::admit, .plan = std::move(plan)};
@@ -260,6 +262,12 @@ names admission_facts::rooms_by_token() const {
 
 bool admission_facts::bars(const std::string& room) const {
   return barred_rooms && barred_rooms->has_value() && lists_room(**barred_rooms, room);
+}
+
+denial too_many_held_events() {
+  denial error = failure{"overloaded", "too many events have waited for the backend's reply"};
+  error.is_temporary = true;
+  return error;
 }
 
 names granted_rooms(const permissions& allowed) {

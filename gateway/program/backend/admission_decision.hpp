@@ -22,9 +22,10 @@ enum class admission_kind : std::uint8_t { connect, recovery, refresh };
 
 /// An optional member is empty until its step has run.
 struct admission_facts {
-  // The caller brings these four up to date before each decision.
+  // The caller brings these five up to date before each decision.
   admission_kind kind = admission_kind::connect;
-  bool has_ended = false;  // The socket has gone.
+  bool has_ended = false;        // The socket has gone.
+  bool has_lost_events = false;  // More events than fit have waited for the hook.
   /// Null for a new client. A client that could not recover may still have a record.
   const access_record* earlier = nullptr;
   /// In a refresh, the socket's rooms without those of its id and its user. No decision reads them
@@ -37,7 +38,7 @@ struct admission_facts {
   std::optional<outcome<token>> checked_token{};
   std::optional<outcome<bool>> is_revoked_before_hook{};
   std::optional<hook_reply> reply{};
-  /// Those of `rooms_by_token` from which `leave` with `until` bars this token.
+  /// Those of `rooms_by_token` from which `leave` bars this token.
   std::optional<outcome<names>> barred_rooms{};
   std::optional<bool> is_within_socket_limit{};
   std::optional<outcome<bool>> is_revoked{};
@@ -96,6 +97,8 @@ struct admission_decision {
 [[nodiscard]] admission_decision decide_admission(const admission_facts& facts,
                                                   const settings& config);
 
+/// Returns the temporary denial for a client whose events did not fit while they waited for a hook.
+[[nodiscard]] denial too_many_held_events();
 /// Returns the rooms of a grant, with the room of its user.
 [[nodiscard]] names granted_rooms(const permissions& allowed);
 /// Returns the room whose size `user_sockets_max` limits, if there is such a limit and a user.

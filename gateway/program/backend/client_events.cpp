@@ -4,6 +4,7 @@
 #include "gateway/program/backend/client_events.hpp"
 
 #include "gateway/program/backend/admission.hpp"
+#include "gateway/program/backend/admission_decision.hpp"
 #include "gateway/program/backend/client_state.hpp"
 #include "gateway/program/backend/event_sequence.hpp"
 #include "gateway/program/backend/json_fields.hpp"
@@ -52,8 +53,12 @@ event_sequence& sequence_of(const socket& client) {
 }
 
 task<hook_reply> ask_join_hook(context& app, const socket& client, const std::string& room) {
-  names rooms;  // The rooms that the hook was shown, and the requested room.
+  names rooms{room};  // The requested room, and later also the rooms that the hook was shown.
+  auto holding = hold_events(app, client, rooms);
+  co_await holding;
+  if (!client.connected()) co_return hook_reply{hook_result::dropped};
   const std::function body = [&] {
+    detail::restart_hold(client.ref());
     rooms = client.rooms();
     rooms.push_back(room);
     return join_body(socket_json(client), room);
@@ -86,6 +91,8 @@ task<std::optional<denial>> check_join(context& app, const socket& client,
   if (needs_hook) {
     const hook_reply reply = co_await ask_join_hook(app, client, room);
     if (reply.result != hook_result::ok) co_return reply.as_denial();
+    if (detail::state_of_hold(client.ref()) == detail::hold_state::overflowed)
+      co_return too_many_held_events();
     send_initial_events(client, reply.events);
   }
   if (client.connected())
@@ -106,9 +113,9 @@ args refuse_join(context& app, const socket& client, const std::string& room, co
 // `join_room` and `read_room` release their `turn` object before they wait for a history, so that a
 // silent node does not hold up the socket's later events.
 task<args> join_room(context& app, const socket& client, const std::string& room,
-                     std::string_view start_json, turn& current_turn) {
+                     const client_event& event, turn& current_turn) {
   const bool has_history = app.has_history(room);
-  const auto start = read_range(app.histories ? start_json : "", /*is_start=*/true);
+  const auto start = read_range(app.histories ? event.arguments.raw(1) : "", /*is_start=*/true);
   if (!start && has_history) co_return refuse_join(app, client, room, start.error());
   if (start && (start->last || start->since)) {
     if (const auto error = check_history(app, room, *start))
@@ -117,8 +124,16 @@ task<args> join_room(context& app, const socket& client, const std::string& room
   std::optional<task<names>> joining;
   if (!is_in(client, room)) {
     const auto denied = co_await check_join(app, client, room);
-    if (denied) co_return refuse_join(app, client, room, *denied);
+    if (denied) {
+      detail::end_hold(client.ref());
+      co_return refuse_join(app, client, room, *denied);
+    }
     joining = client.join_synced(room);
+    // All nodes know the room of a hold, so the ack can go ahead of the held events. Only a history
+    // makes the ack wait, and the room's live events would overtake them meanwhile.
+    if (!has_history && detail::state_of_hold(client.ref()) != detail::hold_state::none)
+      event.answer(ack_of({}));
+    detail::end_hold(client.ref());
   }
   std::optional<task<outcome<history_page>>> replaying;
   if (has_history) replaying = replay(app, client, room, *start);
@@ -199,7 +214,7 @@ task<args> handle(context& app, const socket& client, const client_event& event,
   }
   if (event.kind == event_kind::leave) co_return ack_of(leave_room(client, *argument));
   auto running = event.kind == event_kind::join
-                     ? join_room(app, client, *argument, event.arguments.raw(1), current_turn)
+                     ? join_room(app, client, *argument, event, current_turn)
                      : read_room(app, client, *argument, event.arguments, current_turn);
   co_return co_await running;
 }

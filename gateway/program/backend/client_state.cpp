@@ -43,6 +43,12 @@ void send_initial_events(const socket& client, const initial_events& events) {
   for (const auto& initial : events) client.emit(initial.name, initial.arguments);
 }
 
+task<> hold_events(const context& app, const socket& client, const names& rooms) {
+  return detail::hold_events(client.ref(), rooms, [&app](std::size_t size_bytes) {
+    return app.queue_bytes.reserve(size_bytes, account_id{}, app.held_share);
+  });
+}
+
 void send_left_notice(const socket& client, const std::string& room, const char* reason) {
   client.emit(
       "gossamer:left",

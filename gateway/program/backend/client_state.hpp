@@ -6,6 +6,7 @@
 
 #include "gateway/program/backend/access_record.hpp"
 #include "gateway/program/backend/hook_messages.hpp"
+#include "gossamer/detail/held_events.hpp"
 #include "gossamer/server.hpp"
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/time.hpp"
@@ -47,6 +48,10 @@ BOOST_DESCRIBE_STRUCT(client_state, (),
 
 [[nodiscard]] bool is_in(const socket& client, std::string_view room);
 void send_initial_events(const socket& client, const initial_events& events);
+/// Keeps the events for these rooms while a hook decides; see <gossamer/detail/held_events.hpp>.
+/// Await the task before the hook is asked. Call `detail::restart_hold` for each request, because
+/// its reply is newer than the events so far, and `detail::end_hold` after the decision.
+[[nodiscard]] task<> hold_events(const context& app, const socket& client, const names& rooms);
 /// Sends `gossamer:left`.
 void send_left_notice(const socket& client, const std::string& room, const char* reason);
 

@@ -17,7 +17,6 @@
 #include "gossamer/waiting.hpp"
 #include "runtime/sync/rate_table.hpp"
 
-#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -114,9 +113,10 @@ struct context {
   recent_removals removals;
   /// Held from the count of a user's sockets until the new socket has joined the user's room.
   std::mutex socket_count_mutex;
-  std::atomic<bool> has_warned_of_audience{false};
   rate_table warning_rates{1};
   const byte_budget queue_bytes;
+  /// All events that wait for a hook's reply have one share of `queue_bytes`, like a single socket.
+  const byte_budget::share held_share = std::make_shared<std::size_t>(0);
   std::optional<hook_client> hooks;
   std::optional<presence> presence_lists;
   std::optional<history> histories;

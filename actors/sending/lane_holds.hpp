@@ -1,0 +1,28 @@
+// The holds of one namespace on one lane, with an index by room. <gossamer/detail/held_events.hpp>
+// defines a hold. A lane without holds has no such object, so its broadcasts pay one test.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "actors/sending/selection_job.hpp"
+#include "actors/socketio/frame_set.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace gossamer::detail {
+
+/// Gives a broadcast to the holds of its rooms. It leaves out the sockets with `mark`, which the
+/// fan-out has served or excluded. The lane must have holds.
+void hold_broadcast(const selection_job& job, lane_index current_lane,
+                    const socketio::frame_set& frames, std::uint64_t mark);
+/// Sends the held events that select the socket in its present rooms, and keeps the others.
+void send_held_events(socket_core& socket);
+/// Ends the socket's hold, if it has one, and sends nothing.
+void drop_hold(socket_core& socket);
+/// Returns when the socket's hold has begun, in microseconds since 1970, if it covers this room.
+[[nodiscard]] std::optional<std::uint64_t> held_since(const socket_core& socket,
+                                                      std::string_view room);
+
+}  // namespace gossamer::detail
