@@ -32,7 +32,7 @@ struct registered_claims {
     if (name == "iat") return read_iat(reader, iat);
     if (name == "nbf") return reader.number(nbf);
     if (name == "iss" && !rules.issuer.empty()) return reader.string(iss);
-    if (name == "aud" && !rules.audience.empty()) {
+    if (name == "aud") {
       aud.clear();
       const auto read_one = [&](std::size_t) { return read_id(reader, aud.emplace_back()); };
       return reader.next() == json_kind::array ? reader.each_item(read_one) : read_one(0);
@@ -53,7 +53,8 @@ struct registered_claims {
       std::string id;
       return !json.empty() && !(read_id(reader, id) && is_expected(id));
     };
-    if (expected.empty() || std::ranges::any_of(aud, is_expected)) return nullptr;
+    if (expected.empty()) return aud.empty() ? nullptr : unset_audience_reason;
+    if (std::ranges::any_of(aud, is_expected)) return nullptr;
     if (!aud.empty()) return "aud is not the expected audience";
     if (client_id.empty() && azp.empty()) return "aud is missing, and so are client_id and azp";
     if (is_other(client_id)) return "client_id is not the expected audience";
@@ -86,14 +87,6 @@ failure invalid_token(std::string_view reason) {
 
 failure expired_token() {
   return {"token_expired", "the token has expired"};
-}
-
-bool has_audience(std::string_view claims) {
-  if (claims.find(R"("aud")") == std::string_view::npos) return false;
-  json_reader reader(claims);
-  return !reader.each_member([&](std::string_view name) {
-    return take_null(reader) || (name != "aud" && !reader.take().empty());
-  });
 }
 
 outcome<token> read_claims(std::string_view payload, const token_options& rules, double now) {

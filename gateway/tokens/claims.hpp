@@ -19,6 +19,9 @@ inline constexpr std::size_t user_bytes_max = 128;
 /// The number of seconds by which an issuer's clock may be ahead of ours.
 inline constexpr double clock_leeway = 30;
 
+/// Why a token with `aud` is invalid if the rules have no audience (RFC 7519, 4.1.3).
+inline constexpr const char* unset_audience_reason = "it has aud, but the server has no audience";
+
 /// Errors: token_invalid, token_expired. Their messages name the claim and repeat no value.
 [[nodiscard]] outcome<token> read_claims(std::string_view payload, const token_options& rules,
                                          double now);
@@ -31,9 +34,6 @@ inline constexpr double clock_leeway = 30;
 
 [[nodiscard]] failure invalid_token(std::string_view reason);
 [[nodiscard]] failure expired_token();
-
-/// Returns true if the claims, which must be valid JSON, have an `aud` that is not null.
-[[nodiscard]] bool has_audience(std::string_view claims);
 
 /// The claims of a JWT as JSON, without any check of its signature, or an empty text. They serve
 /// only to explain a refusal.

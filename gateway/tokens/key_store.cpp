@@ -56,6 +56,13 @@ void key_store::reload(const std::string& key_id, std::function<void(bool)> done
   done(is_retired);
 }
 
+void key_store::warn_of_unset_audience() {
+  if (has_warned_of_audience_.exchange(true)) return;
+  options_.log.warn(
+      "a token is refused because it has aud: if it is meant for this server, name its audience in "
+      "auth_audience (in C++, token_options::audience)");
+}
+
 void key_store::stop() {
   {
     const std::lock_guard lock(mutex_);

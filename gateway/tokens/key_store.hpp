@@ -43,6 +43,8 @@ class key_store {
   /// this `key_id` was last deferred, the answer is true at once; otherwise only one client in each
   /// interval would learn that its key is retired. Call it only if there is a `jwks`.
   void reload(const std::string& key_id, std::function<void(bool)> done);
+  /// Logs, only at the first call, that a token was refused because the options have no audience.
+  void warn_of_unset_audience();
 
  private:
   void work();
@@ -54,6 +56,7 @@ class key_store {
   const token_options options_;
   std::optional<outbound::http_client> http_;
   std::atomic<bool> is_stopping_{false};
+  std::atomic<bool> has_warned_of_audience_{false};
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -97,17 +97,17 @@ scene('a signature of a wrong length is invalid', async (stage) => {
   }
 });
 
-scene('a token for an audience that nobody checks is admitted, with one warning', async (stage) => {
-  const warningsAfter = async (options, ...tokens) => {
-    const node = await stage.start(options);
-    for (const claims of tokens) assert.equal(await stage.attempt(node, { token: await sign(claims) }), true);
-    await node.stop();
-    await until(() => /stopped/.test(node.log), 'the end of the log');
-    return node.log.split('\n').filter((line) => /warn.*auth_audience/i.test(line)).length;
-  };
-  assert.equal(await warningsAfter({}, ada, ada, { ...ada, aud: ['other'] }, ada), 1);
-  assert.equal(await warningsAfter({}, { sub: '42' }), 0);
-  assert.equal(await warningsAfter(provider, ada), 0);
+scene('a token with an audience is refused if none is configured, and the log names the option once', async (stage) => {
+  const node = await stage.start();
+  const client = await stage.connect(node, { sub: '42', client_id: 'shop', azp: 'shop' });
+  for (const aud of ['password-reset', ['password-reset'], 7]) {
+    const token = await sign({ sub: '42', aud });
+    assert.equal(await stage.attempt(node, { token }), 'token_invalid');
+    assert.equal(await outcome(client, 'gossamer:refresh', token), 'token_invalid');
+  }
+  await node.stop();
+  await until(() => /stopped/.test(node.log), 'the end of the log');
+  assert.equal(node.log.split('\n').filter((line) => /warn.*auth_audience/i.test(line)).length, 1);
 });
 
 scene('an invalid token is not anonymous', async (stage) => {

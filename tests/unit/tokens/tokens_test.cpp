@@ -62,6 +62,17 @@ TEST(TokenClaims, ComparesClientIdAndAzpOnlyWithoutAud) {
     EXPECT_FALSE(admits(bad)) << bad;
 }
 
+TEST(TokenClaims, RefusesEveryAudienceIfNoneIsExpected) {
+  const auto read_with = [](const std::string& members) {
+    return read_claims(R"({"sub":"1","exp":2,)" + members + "}", {}, 1);
+  };
+  for (const char* good : {R"("aud":null)", R"("aud":[])", R"("client_id":"a","azp":"b")"})
+    EXPECT_TRUE(read_with(good)) << good;
+  for (const char* bad : {R"("aud":"a")", R"("aud":["a"])", R"("aud":7)", R"("aud":"")",
+                          R"("aud":{})", R"("\u0061ud":"a")"})
+    EXPECT_FALSE(read_with(bad)) << bad;
+}
+
 TEST(TokenClaims, TakesAnImplausibleIatAsNone) {
   const auto iat_of = [](const std::string& json) {
     return read_claims(R"({"sub":"1","exp":2000,"iat":)" + json + "}", {}, 1000)->iat;
