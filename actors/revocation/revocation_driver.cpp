@@ -49,8 +49,8 @@ void revocation_driver::close() {
 
 // Each key is a call of the replica. Calls are confirmed in order, so `done` waits only for the
 // last.
-void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_time until,
-                               call_handler done) {
+void revocation_driver::revoke(std::vector<std::string> keys,
+                               std::optional<revocation::wall_time> until, call_handler done) {
   std::unique_lock lock(mutex_);
   std::optional<failure> error;
   for (auto key = keys.begin(); key != keys.end() && !error; ++key) {
@@ -69,6 +69,29 @@ void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_t
   if (!error) return calls_.back().swap(done);
   lock.unlock();
   done(*error);
+}
+
+std::vector<std::string> revocation_driver::liftable(std::vector<std::string> keys) const {
+  const std::lock_guard lock(mutex_);
+  if (!core_.is_current()) return keys;
+  std::erase_if(keys, [this, now = wall_microseconds()](const std::string& key) {
+    return !core_.table().can_lift(key, now);
+  });
+  return keys;
+}
+
+void revocation_driver::note_token(std::optional<double> iat, double exp) {
+  // An `iat` before 2001, such as 0, is a placeholder, and would make revocations last for decades.
+  constexpr double iat_min = 1e9;
+  constexpr auto life_max = static_cast<double>(revocation::entry_table::token_life_max);
+  const double now = wall_seconds();
+  const double life = (exp - (iat >= iat_min ? std::min(*iat, now) : now)) * 1e6;
+  if (!(life > static_cast<double>(revocation::day))) return;
+  const std::lock_guard lock(mutex_);
+  if (is_closed_) return;
+  if (core_.note_token_life(static_cast<revocation::wall_time>(std::min(life, life_max)),
+                            wall_microseconds()))
+    request_turn();
 }
 
 // A token that seems to come from the future is noted, so that a later revocation still covers it.

@@ -52,9 +52,16 @@ class revocation_driver final : public node::service_driver {
   /// run.
   void close() override;
 
-  /// Revokes the keys on all nodes until the time `until`. `keys` must not be empty. If the list
-  /// becomes full, the call fails, but the keys before that point stay revoked.
-  void revoke(std::vector<std::string> keys, revocation::wall_time until, call_handler done);
+  /// Revokes the keys on all nodes until the time `until`, or else for the token life. `keys` must
+  /// not be empty. If the list becomes full, the call fails, but the keys before that point stay
+  /// revoked.
+  void revoke(std::vector<std::string> keys, std::optional<revocation::wall_time> until,
+              call_handler done);
+  /// Returns those of the keys for which a lift may change something. That is all of them while the
+  /// list is not current.
+  [[nodiscard]] std::vector<std::string> liftable(std::vector<std::string> keys) const;
+  /// Raises the token life to that of a token with these claims, in seconds since 1970.
+  void note_token(std::optional<double> iat, double exp);
   /// Returns the user's keys that are revoked for a token that was issued at `iat`. Returns no
   /// value while the list is not current, or if it may lack one of the keys because the node is cut
   /// off.

@@ -8,6 +8,7 @@
 #include "gossamer/waiting.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace gossamer {
@@ -27,13 +28,41 @@ std::optional<failure> check_sizes(const char* kind_name, const revocation_keys&
                  fmt::format("the {} must have 1 to {} bytes", kind_name, bytes_max)};
 }
 
+outcome<revocation_keys> room_keys(const room_revocations::names& users,
+                                   const room_revocations::names& rooms) {
+  if (const auto error = check_sizes("user", users, revocation::user_bytes_max)) return *error;
+  if (const auto error = check_sizes("room", rooms, revocation::room_bytes_max)) return *error;
+  revocation_keys keys;
+  for (const std::string& user : users) {
+    for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
+  }
+  return keys;
+}
+
+/// Returns the keys of the list that pair one of the users with one of the rooms.
+revocation_keys listed_room_keys(const detail::revocation_driver& driver,
+                                 const room_revocations::names& users,
+                                 const room_revocations::names& rooms) {
+  const std::set<std::string_view> user_set(users.begin(), users.end());
+  const std::set<std::string_view> room_set(rooms.begin(), rooms.end());
+  revocation_keys keys;
+  for (const revocation::entry& listed : driver.entries()) {
+    const auto [user, room] = revocation::split_room_key(listed.user);
+    if (!room.empty() && user_set.contains(user) && room_set.contains(room))
+      keys.push_back(listed.user);
+  }
+  return keys;
+}
+
 // Sends the revocation before the task is awaited. An error or an empty list in `keys` becomes the
 // result at once.
 task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
                                        outcome<revocation_keys> keys,
-                                       revocations::wall_time until) {
-  const auto end = static_cast<revocation::wall_time>(
-      std::max(until, revocations::wall_time()).time_since_epoch().count());
+                                       std::optional<revocations::wall_time> until) {
+  const auto end = until.transform([](revocations::wall_time time) {
+    return static_cast<revocation::wall_time>(
+        std::max(time, revocations::wall_time()).time_since_epoch().count());
+  });
   auto result = std::make_shared<detail::early_result<std::vector<std::string>>>();
   if (!keys || keys->empty()) {
     result->set(std::move(keys));
@@ -45,7 +74,7 @@ task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
 }
 
 task<unconfirmed_nodes> revoke_at(revocation_driver_ptr driver, std::string user,
-                                  revocations::wall_time until) {
+                                  std::optional<revocations::wall_time> until) {
   const revocation_keys keys(1, user);
   if (const auto error = check_sizes("user", keys, revocation::user_bytes_max)) co_return *error;
   auto revoking = begin_revoking(*driver, keys, until);
@@ -77,8 +106,12 @@ revocations::revocations(server& io, std::size_t users_max, const std::string& f
                                                 state_dir.empty() ? folder : state_dir);
 }
 
-task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) const {
+task<unconfirmed_nodes> revocations::set(std::string user, std::optional<wall_time> until) const {
   return revoke_at(driver_, std::move(user), until);
+}
+
+void revocations::note_token(std::optional<double> iat, double exp) const {
+  driver_->note_token(iat, exp);
 }
 
 task<outcome<bool>> revocations::covers(std::string user, std::optional<double> iat) const {
@@ -106,15 +139,23 @@ room_revocations::room_revocations(server& io, std::size_t pairs_max, const std:
 }
 
 task<unconfirmed_nodes> room_revocations::set(const names& users, const names& rooms,
-                                              revocations::wall_time until) const {
-  auto error = check_sizes("user", users, revocation::user_bytes_max);
-  if (!error) error = check_sizes("room", rooms, revocation::room_bytes_max);
-  if (error) return begin_revoking(*driver_, *error, until);
-  revocation_keys keys;
-  for (const std::string& user : users) {
-    for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
-  }
-  return begin_revoking(*driver_, std::move(keys), until);
+                                              std::optional<revocations::wall_time> until) const {
+  return begin_revoking(*driver_, room_keys(users, rooms), until);
+}
+
+task<unconfirmed_nodes> room_revocations::lift(const names& users, const names& rooms) const {
+  // The pairs of a large call may far outnumber the list, so the list is then searched instead.
+  constexpr std::size_t looked_up_pairs_max = 10'000;
+  outcome<revocation_keys> keys =
+      users.size() * rooms.size() <= looked_up_pairs_max
+          ? room_keys(users, rooms)
+          : outcome<revocation_keys>(listed_room_keys(*driver_, users, rooms));
+  if (keys) *keys = driver_->liftable(std::move(*keys));
+  return begin_revoking(*driver_, std::move(keys), revocations::wall_time());
+}
+
+void room_revocations::note_token(std::optional<double> iat, double exp) const {
+  driver_->note_token(iat, exp);
 }
 
 task<outcome<room_revocations::names>> room_revocations::covered(std::string user,

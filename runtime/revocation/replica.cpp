@@ -37,16 +37,52 @@ bool replica::extend(entry& revoked, bool is_fresh, wall_time wall) {
   if (token == early_tokens_.end() || revoked.until <= wall) return false;
   const auto [iat, accepted_at] = token->second;
   if (iat <= revoked.called_at || (!is_fresh && accepted_at > revoked.called_at)) return false;
+  if (revoked.follows_token_life()) revoked.until += iat - revoked.called_at;
   revoked.called_at = iat;
   return table_.merge(revoked, wall);
 }
 
-bool replica::revoke(std::string user, wall_time until, time_point now, wall_time wall,
-                     wall_time time_min) {
+bool replica::lengthen(entry& revoked) const {
+  if (!revoked.follows_token_life()) return false;
+  const wall_time end = revoked.called_at + table_.token_life();
+  if (end <= revoked.until) return false;
+  revoked.until = end;
+  return true;
+}
+
+bool replica::merge_token_life(const entry& life, wall_time wall) {
+  if (!table_.merge(life, wall)) return false;
+  for (std::size_t index = 0; index < entry_table::bucket_count; ++index) {
+    std::vector<entry> bucket;
+    table_.append_bucket(index, bucket);
+    for (entry& revoked : bucket) {
+      if (lengthen(revoked)) table_.merge(revoked, wall);
+    }
+  }
+  return true;
+}
+
+bool replica::note_token_life(wall_time life, wall_time wall) {
+  if (life <= table_.token_life()) return false;
+  const entry longer_life = token_life_entry(life);
+  if (!merge_token_life(longer_life, wall)) return false;
+  send_to_all({0, {longer_life}});
+  return true;
+}
+
+// Nothing repeats such a push, because pulls repair its loss.
+void replica::send_to_all(const push& request) {
+  for (const auto& member : roster_.peers) {
+    if (member.serves()) effects_.messages.emplace_back(member.id, request);
+  }
+}
+
+bool replica::revoke(std::string user, std::optional<wall_time> until, time_point now,
+                     wall_time wall, wall_time time_min) {
   auto new_entry = table_.set(std::move(user), until, wall, time_min);
   if (!new_entry) return false;
   extend(*new_entry, /*is_fresh=*/true, wall);
-  if (until > wall) effects_.revoked.push_back(new_entry->user);
+  if (new_entry->until > wall) effects_.revoked.push_back(new_entry->user);
   calls_.push_back({++last_call_, std::move(*new_entry), now + call_time_max});
   return true;
 }
@@ -96,18 +132,20 @@ void replica::lost(const node_id& peer_id) {
 }
 
 // An entry that this node extends to a token with a later `iat` goes to all peers before the
-// entry's sender gets its ack. Pulls repair the loss of such a push.
+// entry's sender gets its ack.
 void replica::merge(const std::vector<entry>& entries, bool are_fresh, wall_time wall) {
   push extended;
   for (entry revoked : entries) {
+    if (revoked.user == token_life_key) {
+      merge_token_life(revoked, wall);
+      continue;
+    }
+    lengthen(revoked);
     if (!table_.merge(revoked, wall) || revoked.until <= wall) continue;
     effects_.revoked.push_back(revoked.user);
     if (extend(revoked, are_fresh, wall)) extended.entries.push_back(std::move(revoked));
   }
-  if (extended.entries.empty()) return;
-  for (const auto& member : roster_.peers) {
-    if (member.serves()) effects_.messages.emplace_back(member.id, extended);
-  }
+  if (!extended.entries.empty()) send_to_all(extended);
 }
 
 pull_answer replica::answer(const pull& request) const {

@@ -10,6 +10,9 @@
 // of some node's clock, could escape the revocation. So the node that admits an early token
 // remembers it, and extends the next revocation of its user to that `iat`.
 //
+// When the token life grows (see entry_table.hpp), each node *lengthens* the entries that follow
+// it, also those that have ended. All nodes compute the same entries, so only the life must travel.
+//
 // Pure. Call `tick` after each other call, and at `wake`.
 // Limits: `calls_max` calls wait. One push and one pull are under way for each peer, with about
 // `batch_entries_max` entries.
@@ -62,11 +65,14 @@ class replica {
   /// Remembers an accepted token whose `iat` is ahead of the slowest clock of the cluster.
   void note_early_token(std::string_view user, wall_time iat, wall_time wall);
 
+  /// Raises the token life to this length, and tells all peers. Returns false if it was as long.
+  bool note_token_life(wall_time life, wall_time wall);
+
   [[nodiscard]] bool takes_calls() const { return calls_.size() < calls_max; }
   /// Records a revocation as `entry_table::set` does, and pushes it to all peers. Returns false if
   /// the table is full. Call it only if `takes_calls`.
-  [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time wall,
-                            wall_time time_min = 0);
+  [[nodiscard]] bool revoke(std::string user, std::optional<wall_time> until, time_point now,
+                            wall_time wall, wall_time time_min = 0);
   void set_roster(const cluster::roster& members, time_point now);
   void receive(const node_id& sender, const message& incoming, time_point now, wall_time wall);
   void lost(const node_id& peer_id);
@@ -126,6 +132,11 @@ class replica {
   /// whatever its time says.
   bool extend(entry& revoked, bool is_fresh, wall_time wall);
   void merge(const std::vector<entry>& entries, bool are_fresh, wall_time wall);
+  /// Lengthens an entry that follows a shorter token life. Returns false if it needs no change.
+  bool lengthen(entry& revoked) const;
+  /// Takes an entry of the token life. Returns false if this node knew as long a life.
+  bool merge_token_life(const entry& life, wall_time wall);
+  void send_to_all(const push& request);
   void begin_pull(peer& peer_state);
   [[nodiscard]] pull_answer answer(const pull& request) const;
   void send_requests(const node_id& id, peer& peer_state, time_point now);

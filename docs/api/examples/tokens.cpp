@@ -101,12 +101,13 @@ TEST_F(ApiTokens, Check) {
 
 TEST_F(ApiTokens, Revocations) {
   const token_checker tokens({.secrets = {secret}});
-  // example: revocations::covers, revocations::on_revoke, token::iat
+  // example: revocations::covers, revocations::note_token, revocations::on_revoke, token::iat
   const gossamer::revocations revoked_users(io);
   io.use(tokens.for_sockets());
   io.use([revoked_users](gossamer::socket client, gossamer::next next) -> gossamer::task<> {
     const auto token = client.data<gossamer::token>();
     client.join("user:" + token.user);
+    revoked_users.note_token(token.iat, token.exp);
     const auto is_revoked = co_await revoked_users.covers(token.user, token.iat);
     if (!is_revoked) {
       client.close_connection();  // The client tries again.
@@ -119,9 +120,7 @@ TEST_F(ApiTokens, Revocations) {
   // end
   // example: revocations::revoke, revocations::size
   io.on("sign out everywhere", [revoked_users](gossamer::socket client) -> gossamer::task<> {
-    const auto tomorrow = std::chrono::system_clock::now() + std::chrono::hours(24);
-    const auto missing_nodes =
-        co_await revoked_users.revoke(client.data<gossamer::token>().user, tomorrow);
+    const auto missing_nodes = co_await revoked_users.revoke(client.data<gossamer::token>().user);
     if (!missing_nodes) client.emit("failed", missing_nodes.error().code, revoked_users.size());
   });
   // end
@@ -140,12 +139,14 @@ TEST_F(ApiTokens, RoomRevocations) {
   const token_checker tokens({.secrets = {secret}});
   io.use(tokens.for_sockets());
   // example: room_revocations::covered, room_revocations::has, room_revocations::on_revoke
-  // example: room_revocations::revoke, room_revocations::size
+  // example: room_revocations::revoke, room_revocations::lift, room_revocations::size
+  // example: room_revocations::note_token
   const gossamer::room_revocations bars(io);
   io.on("enter", [bars](gossamer::socket client, std::string room) -> gossamer::task<bool> {
     const auto token = client.data<gossamer::token>();
     const std::vector<std::string> rooms(1, room);
     client.join("user:" + token.user);
+    bars.note_token(token.iat, token.exp);
     const auto lost_rooms = co_await bars.covered(token.user, rooms, token.iat);
     // A revocation may have arrived during the wait.
     if (!lost_rooms || bars.has(token.user, room, token.iat)) co_return false;
@@ -156,10 +157,12 @@ TEST_F(ApiTokens, RoomRevocations) {
     io.local().to("user:" + user).sockets_leave(room);
   });
   const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-  (void)bars.revoke({"ada"}, {"team:7"}, now + std::chrono::hours(24));
+  (void)bars.revoke({"ada"}, {"team:7", "team:8"});
+  (void)bars.revoke({"ada"}, {"lobby"}, now + std::chrono::minutes(10));
+  (void)bars.lift({"ada"}, {"team:8"});
   const std::size_t pairs = bars.size();
   // end
-  EXPECT_EQ(pairs, 1U);
+  EXPECT_EQ(pairs, 2U);
   client ada(io, with(ada_token));
   EXPECT_EQ(ada.ask(R"(["enter","team:7"])"), "[false]");
   EXPECT_EQ(ada.ask(R"(["enter","team:8"])"), "[true]");

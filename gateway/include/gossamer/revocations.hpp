@@ -2,8 +2,9 @@
 // cluster.
 //
 //     const gossamer::revocations bans(io);
-//     co_await bans.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
-//     const auto is_refused = co_await bans.covers(token.user, token.iat);  // on any node
+//     co_await bans.revoke("ada");
+//     bans.note_token(token.iat, token.exp);  // on any node
+//     const auto is_refused = co_await bans.covers(token.user, token.iat);
 //
 // Each node keeps the whole list in memory, and in `cluster_options::state_dir` and
 // `options::store` if they are set. docs/api/tokens.md has the guarantees.
@@ -43,6 +44,14 @@ class revocations {
       const std::string& user, std::chrono::sys_time<Duration> until) const {
     return set(user, std::chrono::floor<wall_time::duration>(until));
   }
+  /// Works like the function above, but lasts for the longest life of a token that `note_token` has
+  /// got on any node, also later, and at least a day. It never shortens an earlier revocation.
+  [[nodiscard]] task<outcome<std::vector<std::string>>> revoke(const std::string& user) const {
+    return set(user, std::nullopt);
+  }
+  /// Tells the list how long a valid token lives: from `iat`, or else from now, to `exp`. Both are
+  /// seconds since 1970. Call it before `covers`.
+  void note_token(std::optional<double> iat, double exp) const;
   /// Returns true if a token is revoked: its user is in the list, and its time of issue `iat`
   /// (seconds since 1970) is missing or not after the call of `revoke`. Waits while a node that has
   /// joined or returned fetches the list.
@@ -60,7 +69,7 @@ class revocations {
 
  private:
   [[nodiscard]] task<outcome<std::vector<std::string>>> set(std::string user,
-                                                            wall_time until) const;
+                                                            std::optional<wall_time> until) const;
   void add_handler(std::function<void(const std::string&)> handler) const;
 
   detail::nsp_ref nsp_;
@@ -86,6 +95,15 @@ class room_revocations {
                                             std::chrono::sys_time<Duration> until) const {
     return set(users, rooms, std::chrono::floor<revocations::wall_time::duration>(until));
   }
+  /// Works like the function above, and lasts as `revocations::revoke` does without `until`.
+  [[nodiscard]] task<outcome<names>> revoke(const names& users, const names& rooms) const {
+    return set(users, rooms, std::nullopt);
+  }
+  /// Gives each room back to the tokens of each user. The call begins before it is awaited. If this
+  /// node has the list and none of the pairs is in it, the call waits for no node and no store.
+  [[nodiscard]] task<outcome<names>> lift(const names& users, const names& rooms) const;
+  /// Works like `revocations::note_token`. Each of the two lists needs its own call.
+  void note_token(std::optional<double> iat, double exp) const;
   /// Returns the subset of `rooms` that is revoked for a token. Call it for each token that you
   /// accept. It waits and fails as `revocations::covers` does.
   [[nodiscard]] task<outcome<names>> covered(std::string user, const names& rooms,
@@ -105,7 +123,7 @@ class room_revocations {
 
  private:
   [[nodiscard]] task<outcome<names>> set(const names& users, const names& rooms,
-                                         revocations::wall_time until) const;
+                                         std::optional<revocations::wall_time> until) const;
   void add_handler(std::function<void(const std::string&, const std::string&)> handler) const;
 
   detail::nsp_ref nsp_;

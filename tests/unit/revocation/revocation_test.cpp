@@ -263,6 +263,72 @@ TEST(RevocationReplica, ConvergesOnTheLastCallsDespiteLostMessages) {
   }
 }
 
+TEST(RevocationTokenLife, LengthensOnlyTheEntriesWithoutAnEndEvenAfterTheyHaveEnded) {
+  replica node(9);
+  ASSERT_TRUE(node.revoke("default", std::nullopt, {}, second));
+  ASSERT_TRUE(node.revoke("a day", second + day, {}, second));
+  ASSERT_TRUE(node.revoke("lifted", std::nullopt, {}, second) && node.revoke("lifted", 0, {}, 2));
+  EXPECT_TRUE(node.table().covers("default", 1, day));
+  (void)node.tick({}, 3 * day);
+  EXPECT_FALSE(node.table().covers("default", 1, 3 * day));
+  EXPECT_TRUE(node.table().can_lift("default", 3 * day));
+  EXPECT_TRUE(node.note_token_life(29 * day + 1, 3 * day));
+  EXPECT_FALSE(node.note_token_life(30 * day, 3 * day));
+  EXPECT_TRUE(node.table().covers("default", 1, 30 * day));
+  EXPECT_FALSE(node.table().covers("default", 1, 30 * day + second));
+  for (const char* user : {"a day", "lifted"}) {
+    EXPECT_FALSE(node.table().covers(user, 1, 3 * day)) << user;
+    EXPECT_FALSE(node.table().can_lift(user, 3 * day)) << user;
+  }
+  node.table().audit();
+}
+
+TEST(RevocationTokenLife, NeverShortensAnEarlierRevocation) {
+  entry_table table(9);
+  ASSERT_TRUE(table.set("ada", 100 * day, second) && table.set("ada", std::nullopt, 5 * second));
+  EXPECT_TRUE(table.covers("ada", 4, 100 * day));
+}
+
+TEST(RevocationTokenLife, StillAppliesToAnEntryThatWasExtendedToAnEarlyToken) {
+  replica node(9);
+  node.note_early_token("ada", 30 * second, 5 * second);
+  ASSERT_TRUE(node.revoke("ada", std::nullopt, {}, 10 * second));
+  node.note_token_life(5 * day, 11 * second);
+  EXPECT_TRUE(node.table().covers("ada", 30, 5 * day + 29 * second));
+}
+
+TEST(RevocationTokenLife, TakesNoPlaceInTheListAndIsNeverForgotten) {
+  entry_table table(1);
+  EXPECT_TRUE(table.merge(token_life_entry(~wall_time{0}), second));
+  EXPECT_FALSE(table.merge(token_life_entry(3 * day), second));
+  ASSERT_TRUE(table.set("a", far, second));
+  for (const char* user : {"b", "c", "d"}) table.merge({user, second, far}, second);
+  table.expire(1000 * day);
+  EXPECT_EQ(table.size(), 0U);
+  EXPECT_EQ(table.token_life(), entry_table::token_life_max);
+  table.audit();
+}
+
+TEST(RevocationTokenLife, KeepsItsStoredForm) {
+  EXPECT_EQ(token_life_entry(2 * day),
+            (entry{"\xff token life", (wall_time{1} << 62U) + 172'800 * second, 0}));
+}
+
+TEST(RevocationTokenLife, ReachesTheRevocationsOfTheOtherSideOfAPartitionAndOfANewNode) {
+  network all(3);
+  all.isolate(0);
+  all.nodes.at(0).note_token_life(30 * day, all.date);
+  ASSERT_TRUE(all.nodes.at(1).revoke("ada", std::nullopt, all.now, all.date));
+  all.run(10s);
+  all.heal();
+  all.start(3);
+  all.run(20s);
+  for (const auto& [index, node] : all.nodes) {
+    EXPECT_TRUE(node.table().covers("ada", 0, all.date + 29 * day)) << index;
+    EXPECT_EQ(node.table().digests(), all.nodes.at(0).table().digests()) << index;
+  }
+}
+
 TEST(RevocationOfEarlyTokens, CoversThoseThatWereAcceptedBeforeTheCallEvenIfItArrivesLate) {
   replica node(9, room_list);
   node.note_early_token("ada", 30 * second, 5 * second);
