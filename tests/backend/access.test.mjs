@@ -66,12 +66,12 @@ scene('a client cannot join a room that the API has removed', async (stage) => {
   assert.deepEqual(await sendForEach(other, 'gossamer:join'), Array(rooms.length).fill(true));
 });
 
-scene('the API or a new grant gives a removed room back, and the same token does not', async (stage) => {
+scene('without a bar, the API or a new grant gives a removed room back, and the same token does not', async (stage) => {
   const node = await stage.start({ join_rooms: 'lobby' });
   const claims = { ...member, sub: '1', exp: now() + 3600 };
   const client = await stage.connect(node, claims);
   const rooms = ['team:7', 'doc:1', 'lobby'];
-  const command = { to: ['user:1'], rooms };
+  const command = { to: ['user:1'], rooms, bar: false };
   const joins = () => Promise.all(rooms.map((room) => rejoin(client, room)));
   await api(node, 'leave', command);
   assert.equal(await refresh(client), true);
@@ -86,7 +86,7 @@ scene('the API or a new grant gives a removed room back, and the same token does
   assert.deepEqual(await joins(), [true, true, 'forbidden'], 'the new grant does not itself allow the lobby');
 
   await api(node, 'leave', command);
-  await api(node, 'join', { ...command, rooms: ['doc:1', 'lobby'] });
+  await api(node, 'join', { to: command.to, rooms: ['doc:1', 'lobby'] });
   assert.deepEqual(await grantedRooms(node, client), ['doc:1', 'lobby']);
   assert.deepEqual(await joins(), ['forbidden', true, true]);
 });
@@ -96,7 +96,7 @@ scene('the join hook decides about a removed room', async (stage) => {
   const node = await stage.start({ ...backend.options, join_rooms: 'lobby' });
   const client = await stage.connect(node, { ...member, sub: '1' });
   for (const room of ['team:7', 'doc:1', 'lobby']) {
-    await api(node, 'leave', { to: ['user:1'], rooms: [room] });
+    await api(node, 'leave', { to: ['user:1'], rooms: [room], bar: false });
     assert.equal((await roomsOf(node, client)).includes(room), false);
     backend.reply = () => refusal;
     assert.deepEqual([await join(client, room), await join(client, room)], ['banned', 'banned'], room);
@@ -112,7 +112,7 @@ scene('the join hook decides about a removed room', async (stage) => {
 scene('a recovery with the same token does not give a removed room back', async (stage) => {
   const [a, b] = await stage.nodesOf(2, { connection_state_recovery: true });
   const client = await stage.connect(a, { ...member, sub: '1', rooms: ['kept', 'team:7'] });
-  await api(b, 'leave', { to: ['user:1'], rooms: ['team:7', 'doc:1'] });
+  await api(b, 'leave', { to: ['user:1'], rooms: ['team:7', 'doc:1'], bar: false });
   for (const node of [a, b, a]) {
     await recover(client, node);
     assert.deepEqual(await grantedRooms(node, client), ['kept'], node.name);
@@ -126,7 +126,7 @@ scene('an earlier token does not give a removed room back', async (stage) => {
   const first = await sign({ ...member, sub: '1' });
   const client = stage.open(node, { token: first });
   await until(() => client.connected, 'a connection');
-  await api(node, 'leave', { to: ['user:1'], rooms: ['team:7'] });
+  await api(node, 'leave', { to: ['user:1'], rooms: ['team:7'], bar: false });
   for (const token of [await sign({ sub: '1' }), first]) assert.equal(await outcome(client, 'gossamer:refresh', token), true);
   assert.deepEqual(await grantedRooms(node, client), []);
 });
@@ -137,7 +137,7 @@ scene('a connect hook that names a removed room gives it back at a refresh or a 
   const client = await stage.connect(a, { ...member, sub: '1' });
   const refreshes = async () => assert.equal(await refresh(client), true);
   for (const renew of [refreshes, () => recover(client, a), () => recover(client, b)]) {
-    await api(a, 'leave', { to: ['user:1'], rooms: ['team:7', 'doc:1'] });
+    await api(a, 'leave', { to: ['user:1'], rooms: ['team:7', 'doc:1'], bar: false });
     assert.deepEqual(await grantedRooms(a, client), []);
     backend.reply = () => ({});
     await renew();
@@ -335,7 +335,7 @@ for (const [where, isBehindItself] of [
       [all],
       [all, 'disconnect', { to: ['user:2'] }],
       [all, 'leave', { to: ['team:7'], except: ['kept'], rooms: ['team:7'] }],
-      [rest, 'leave', { to: ['user:1'], rooms: ['team:7'] }],
+      [rest, 'leave', { to: ['user:1'], rooms: ['team:7'], bar: false }],
       [rest, 'leave', { to: ['team:7'], rooms: ['team:7'] }],
       [rest, 'leave', { all: true, rooms: ['team:7'] }],
       [[], 'disconnect', { to: ['user:1'] }],

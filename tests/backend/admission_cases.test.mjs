@@ -42,8 +42,8 @@ const returns = (claims, reply) => async (run) => {
 const command = (route, bodyOf) => async (run) => assert.ok((await api(run.node, route, bodyOf(run.user))).complete);
 const revoke = command('revoke', (user) => ({ user }));
 const add = (...names) => command('join', (user) => ({ to: [`user:${user}`], rooms: names }));
-const remove = (room) => command('leave', (user) => ({ to: [`user:${user}`], rooms: [room] }));
-const bar = (room) => command('leave', (user) => ({ to: [`user:${user}`], rooms: [room], until: startTime + 3600 }));
+const remove = (room) => command('leave', (user) => ({ to: [`user:${user}`], rooms: [room], bar: false }));
+const bar = (room) => command('leave', (user) => ({ to: [`user:${user}`], rooms: [room] }));
 const clientSends = (name, room) => async (run) => assert.equal(await outcome(run.client, `gossamer:${name}`, room), true);
 
 // Each row has its steps, and then the result of the last one.

@@ -1,10 +1,11 @@
-// Bans and bars hold although the wall clocks of the nodes, or that of the tokens' issuer, differ.
+// Bans and bars hold as long as tokens live, and although the wall clocks of the nodes, or that of the tokens' issuer, differ.
 //
 // The library of datefudge shifts a node's wall clock. That of faketime does not work together with jemalloc.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { freePorts } from '../clients/lib/ports.mjs';
 import { unique, until } from '../clients/lib/server.mjs';
-import { api, now, outcome, sharedScene, sign, variables } from './lib.mjs';
+import { api, now, outcome, scene, sharedScene, sign, variables } from './lib.mjs';
 
 const warning = 'clocks differ';
 const skewOf = async (node) => Math.abs(await node.metric('cluster_clock_skew_seconds'));
@@ -29,7 +30,7 @@ const startWithOffset = (seconds, others_count = 2) => async (stage) => {
 
 const calls = {
   ban: (sub) => ['revoke', { user: sub }],
-  bar: (sub) => ['leave', { to: [`user:${sub}`], rooms: ['vault'], until: now() + 3600 }],
+  bar: (sub) => ['leave', { to: [`user:${sub}`], rooms: ['vault'] }],
 };
 
 /** Declares the cases for a ban and for a bar. `revoke(node, sub, fields)` makes the call, which all nodes must confirm. */
@@ -137,4 +138,79 @@ sharedScene('the clock of the issuer is ahead of all nodes', (stage) => stage.no
       assert.ok(!node.log.includes(warning), node.log);
     }
   },
+});
+
+// -- the life of tokens ---------------------------------------------------------------------------
+
+const day = 86_400;
+const longLived = (sub, days) => ({ ...member(-3, sub), exp: now() - 3 + days * day });
+
+/**
+ * Returns a function that stops the node of its last call, and starts the same application so many days from now. The
+ * application keeps its port and its user's state folder, so it needs no option that names a folder.
+ */
+async function restarter(stage, options) {
+  const port = await freePorts(1);
+  const env = { ...variables({ lanes: 1, port, cluster_listen: '', cluster_join: '', ...options }), XDG_STATE_HOME: stage.folder };
+  let node;
+  return async (days) => {
+    await node?.stop();
+    node = await stage.node({ ...env, PORT: port, ...shiftedClock(days * day) });
+    return Object.assign(node, { port, url: `http://127.0.0.1:${port}` });
+  };
+}
+
+for (const [kind, callOf] of Object.entries(calls)) {
+  async function revoke(node, sub, fields) {
+    const [route, body] = callOf(sub);
+    assert.equal((await api(node, route, { ...body, ...fields })).complete, true);
+  }
+
+  scene(`a ${kind} lasts as long as a token that another node has admitted before a restart`, async (stage) => {
+    // The ban is kept in a folder that only the second node has, and the bar in a store.
+    const saving = kind === 'ban' ? { cluster_state_dir: `${stage.folder}/state` } : { store: `sqlite:${stage.folder}/store.db` };
+    const first = await stage.start({ lanes: 1, store: saving.store });
+    const second = await stage.start({ lanes: 1, ...saving });
+    await stage.formed();
+    await stage.connect(first, longLived('seen', 30));
+    await revoke(first, 'early'); // Its confirmation follows the news of the long token.
+    await Promise.all([first.stop(), second.stop()]);
+    const startIn = await restarter(stage, saving);
+    const node = await startIn(0);
+    await revoke(node, 'late');
+    await revoke(node, 'brief', { until: now() + day });
+    // These tokens show no long life themselves, because they lack an iat and are about to expire.
+    for (const [days, admitted] of [[29, ['brief']], [31, ['early', 'late', 'brief']]]) {
+      const later = await startIn(days);
+      for (const sub of ['early', 'late', 'brief'])
+        await assertAccess(stage, [later], { sub, rooms: ['vault'], exp: now() + days * day + 3600 }, admitted.includes(sub));
+    }
+  });
+
+  scene(`a ${kind} lasts a day, and also covers a longer token that is first presented after that day`, async (stage) => {
+    const startIn = await restarter(stage);
+    const [hidden, pardoned] = [longLived('hidden', 30), longLived('pardoned', 30)];
+    let node = await startIn(0);
+    for (const sub of ['hidden', 'pardoned']) await revoke(node, sub);
+    await revoke(node, 'pardoned', { until: 0 });
+    for (const [days, expected] of [[0.75, false], [1.25, true]]) {
+      node = await startIn(days);
+      await assertAccess(stage, [node], { sub: 'hidden', rooms: ['vault'], exp: now() + days * day + 3600 }, expected);
+    }
+    await assertAccess(stage, [node], hidden, false);
+    node = await startIn(29);
+    await assertAccess(stage, [node], hidden, false);
+    await assertAccess(stage, [node], pardoned, true);
+  });
+}
+
+scene('a ban lasts as long as a credential that only the connect hook can read', async (stage) => {
+  const exp = now() + 10 * day;
+  // The node's clock is too far ahead for the check of the hook's signature.
+  const url = await stage.serve((_request, response) => response.end(JSON.stringify({ sub: 'ada', exp })));
+  const startIn = await restarter(stage, { ...(await stage.backend('connect')).options, hook_url: url });
+  const node = await startIn(0);
+  assert.equal(await stage.attempt(node, {}), true);
+  await api(node, 'revoke', { user: 'ada' });
+  assert.equal(await stage.attempt(await startIn(9), {}), 'token_revoked');
 });

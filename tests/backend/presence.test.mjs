@@ -158,7 +158,7 @@ scene('a client does not recover access that was removed', async (stage) => {
     [false, 'another user', { ...claims, sub: '2' }],
     [false, 'without the room', { ...claims, rooms: [] }],
     [false, 'without the pattern', { ...claims, join: [] }],
-    [false, 'leave', claims, ['leave', { to, rooms: ['doc:1'] }]],
+    [false, 'leave', claims, ['leave', { to, rooms: ['doc:1'], bar: false }]],
     [false, 'disconnect', claims, ['disconnect', { all: true }]],
     [false, 'close', claims, ['disconnect', { to: ['doc:1'], reconnect: true }]],
     [undefined, 'an expired token', { ...claims, exp: 1 }],

@@ -1,4 +1,4 @@
-// The API's `leave` with `until` bars the earlier tokens of its users from its rooms, on every node.
+// The API's `leave` bars the earlier tokens of its users from its rooms, on every node, and its `join` lifts the bar.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { unique, until } from '../clients/lib/server.mjs';
@@ -17,12 +17,20 @@ const [both, onlyKept] = [['kept', 'vault'], ['kept']];
 const member = (more) => ({ sub: unique('user'), iat: now() - 1, rooms: both, ...more });
 /** The nodes estimate each other's clocks, so a later token keeps a distance from the call. */
 const renewed = (claims) => ({ ...claims, iat: now() + 5 });
-const barOf = ({ sub }, more) => ({ to: [`user:${sub}`], rooms: ['vault'], until: now() + 3600, ...more });
+const barOf = ({ sub }, more) => ({ to: [`user:${sub}`], rooms: ['vault'], ...more });
+const anHour = () => ({ until: now() + 3600 });
 
 /** Makes a call that all nodes must confirm. */
 async function apply(node, route, body, headers) {
   const answer = await api(node, route, body, headers);
-  assert.deepEqual([answer.status, answer.complete, answer.missing], [200, true, []], answer.text);
+  assert.deepEqual([answer.status, answer.complete, answer.missing, answer.warning], [200, true, [], undefined], answer.text);
+}
+
+/** Makes a call that succeeds, although it cannot set all its bars for this reason. */
+async function applyWithoutBar(node, route, body, reason) {
+  const answer = await api(node, route, body);
+  assert.deepEqual([answer.status, answer.complete, answer.barred], [200, true, false], answer.text);
+  assert.match(answer.warning, reason);
 }
 
 const bar = (node, claims, more) => apply(node, 'leave', barOf(claims, more));
@@ -154,13 +162,39 @@ sharedScene('two nodes', (stage) => stage.nodesOf(2, features), {
     }
   },
 
-  async 'the join of the API gives the room to a socket, and not to its token'(stage, nodes) {
-    const claims = member();
-    await bar(nodes[0], claims);
+  async 'a join lifts the bar of the users that it names, and of no others'(stage, nodes) {
+    for (const end of [{}, anHour()]) {
+      const claims = member();
+      await bar(nodes[0], claims, { rooms: both, ...end });
+      const client = await stage.connect(nodes[1], claims);
+      const user = `user:${claims.sub}`;
+      for (const selection of [{ to: [user], except: [user] }, { to: [user], except: ['banned'] }, { to: [client.id] }])
+        await apply(nodes[1], 'join', { ...selection, rooms: ['vault'] });
+      await assertRoomsAtAll(stage, nodes, claims, []);
+      await apply(nodes[1], 'join', { to: [user], rooms: onlyKept });
+      await assertRoomsAtAll(stage, nodes, claims, onlyKept);
+      assert.deepEqual([await grantedRooms(nodes[1], client), client.ends], [both, []]);
+    }
+  },
+
+  async 'a call bars 10,000 pairs, and a larger join lifts them'(stage, nodes) {
+    const pairs = (users, rooms) => ({ to: names('user:crowd', users), rooms: names('hall', rooms) });
+    const claims = { sub: 'crowd999', rooms: ['hall9'] };
+    await applyWithoutBar(nodes[0], 'leave', pairs(1001, 10), /at most 10000/);
+    await apply(nodes[0], 'leave', pairs(1000, 10));
+    await assertRoomsAtAll(stage, nodes, claims, []);
+    await apply(nodes[1], 'join', pairs(2000, 100));
+    await assertRoomsAtAll(stage, nodes, claims, claims.rooms);
+  },
+
+  async 'a batch that moves a user to and fro leaves the socket connected, and bars the room that it has left'(stage, nodes) {
+    const claims = member({ rooms: ['hall', 'vault'] });
     const client = await stage.connect(nodes[1], claims);
-    await apply(nodes[0], 'join', { to: [`user:${claims.sub}`], rooms: ['vault'] });
-    await assertRoomsAtAll(stage, nodes, claims, onlyKept);
-    assert.deepEqual(await grantedRooms(nodes[1], client), both);
+    const move = (from, to) => [{ op: 'leave', ...barOf(claims, { rooms: [from] }) }, { op: 'join', ...barOf(claims, { rooms: [to] }) }];
+    const commands = Array.from({ length: 20 }, () => [...move('hall', 'vault'), ...move('vault', 'hall')]).flat();
+    await apply(nodes[0], 'batch', { commands });
+    await assertRoomsAtAll(stage, nodes, claims, ['hall']);
+    assert.deepEqual([await grantedRooms(nodes[1], client), client.ends], [['hall'], []]);
   },
 
   async 'until 0 lifts the bar of its rooms, and removes nobody'(stage, nodes) {
@@ -220,35 +254,48 @@ sharedScene('two nodes', (stage) => stage.nodesOf(2, features), {
     for (const node of nodes) assert.equal((await api(node, 'count', { to: claims.rooms })).count, 0);
   },
 
-  async 'a leave without until bars no token'(stage, nodes) {
+  async 'a leave with "bar":false neither sets a bar nor lifts one'(stage, nodes) {
     const claims = member();
     const client = await stage.connect(nodes[1], claims);
-    await bar(nodes[0], claims, { until: undefined });
+    await bar(nodes[0], claims, { bar: false });
     assert.deepEqual(await grantedRooms(nodes[1], client), onlyKept);
     await assertRoomsAtAll(stage, nodes, claims, both);
+    for (const more of [{ bar: true }, { bar: false }]) await bar(nodes[0], claims, more);
+    await assertRoomsAtAll(stage, nodes, claims, onlyKept);
+  },
+
+  async 'a leave bars the users that to names and except does not, and says what it cannot bar'(stage, nodes) {
+    const [barred, spared, withTab, beside] = [member(), member(), member(), member()];
+    const roomOf = ({ sub }) => `user:${sub}`;
+    await bar(nodes[0], {}, { to: [roomOf(barred), roomOf(spared), unique('room')], except: [roomOf(spared)] });
+    const tab = await stage.connect(nodes[1], withTab);
+    await applyWithoutBar(nodes[0], 'leave', barOf(withTab, { except: [tab.id] }), /except/);
+    await applyWithoutBar(nodes[0], 'leave', barOf({}, { to: [`user:${'x'.repeat(129)}`, roomOf(beside)] }), /128 bytes/);
+    for (const claims of [barred, beside]) await assertRoomsAtAll(stage, nodes, claims, onlyKept);
+    for (const claims of [spared, withTab]) await assertRoomsAtAll(stage, nodes, claims, both);
+    assert.deepEqual([await grantedRooms(nodes[1], tab), tab.ends], [both, []]);
   },
 
   async 'a field that is null is absent'(stage, nodes) {
     const claims = member();
-    await bar(nodes[0], claims, { until: null, except: ['other'] });
-    await assertRoomsAtAll(stage, nodes, claims, both);
-    await bar(nodes[0], claims, { all: null, except: null });
-    await bar(nodes[0], claims, { until: null });
+    await bar(nodes[0], claims, { ...anHour(), all: null, except: null, bar: null });
+    await bar(nodes[0], claims, { until: 0 });
+    await bar(nodes[0], claims, { until: null, bar: null });
     await assertRoomsAtAll(stage, nodes, claims, onlyKept);
   },
 
   async 'the node and the OpenAPI document refuse a wrong call, which does nothing'(stage, [node]) {
     const claims = member();
     const client = await stage.connect(node, claims);
-    const valid = { op: 'leave', ...barOf(claims) };
+    const valid = { op: 'leave', ...barOf(claims, anHour()) };
     const wrongFields = [
       { to: ['kept'] }, { to: [client.id] }, { to: [...valid.to, 'kept'] }, { to: ['kept'], until: 0 },
-      { to: undefined, all: true }, { except: ['other'] }, { rooms: valid.to },
+      { to: undefined, all: true }, { except: ['other'] }, { rooms: valid.to }, { bar: false }, { bar: 'no' },
       ...[-1, 3600, Date.now(), `${valid.until}`, true].map((end) => ({ until: end })),
     ];
     assert.ok(schemaAt(`${operation('batch')}/requestBody`)({ commands: [valid] }));
-    for (const [op, fields] of [...wrongFields.map((one) => ['leave', one]), ['join', {}]]) {
-      const command = barOf(claims, fields);
+    for (const [op, fields] of [...wrongFields.map((one) => ['leave', one]), ['join', {}], ['join', { until: undefined, bar: false }]]) {
+      const command = barOf(claims, { ...anHour(), ...fields });
       for (const [route, body] of [[op, command], ['batch', { commands: [valid, { op, ...command }] }]]) {
         const text = JSON.stringify(body);
         const { status, error } = await api(node, route, text);
@@ -260,8 +307,8 @@ sharedScene('two nodes', (stage) => stage.nodesOf(2, features), {
     await assertRoomsAtAll(stage, [node], claims, both);
   },
 
-  async 'a call takes 1,000 pairs of a user and a room'(stage, nodes) {
-    const pairs = (users, rooms) => barOf({}, { to: names('user:many', users), rooms: names('room', rooms) });
+  async 'a call with until takes 1,000 pairs of a user and a room'(stage, nodes) {
+    const pairs = (users, rooms) => barOf({}, { to: names('user:many', users), rooms: names('room', rooms), ...anHour() });
     assert.equal((await api(nodes[0], 'leave', pairs(77, 13))).status, 400);
     await apply(nodes[0], 'leave', pairs(100, 10));
     for (const sub of ['many0', 'many99']) await assertRoomsAtAll(stage, nodes, { sub, rooms: names('room', 11) }, ['room10']);
@@ -297,18 +344,38 @@ scene('a full list only removes a further user, forgets nobody, and leaves space
   const [a, b] = nodes;
   const [first, second, third] = [member(), member(), member()];
   for (const claims of [first, second, first]) await bar(a, claims);
-  for (const [route, body] of [['leave', barOf(third)], ['batch', { commands: [{ op: 'leave', ...barOf(third) }] }]]) {
-    const client = await stage.connect(a, third);
+  const client = await stage.connect(a, third);
+  const batchOf = (leave, event) => ({ commands: [{ op: 'leave', ...leave }, { op: 'emit', all: true, event }] });
+  for (const [route, body] of [['leave', barOf(third, anHour())], ['batch', batchOf(barOf(third, anHour()), 'dropped')]]) {
+    await apply(a, 'join', barOf(third));
     const { status, error } = await api(b, route, body);
     assert.deepEqual([status, error?.code], [507, 'too_many_revocations'], route);
-    await until(() => argumentsOf(client, 'gossamer:left').length > 0, 'the removal');
+    await until(async () => !(await grantedRooms(a, client)).includes('vault'), 'the removal');
   }
+  for (const [route, body] of [['leave', barOf(third)], ['batch', batchOf(barOf(third), 'sent')]]) {
+    await apply(a, 'join', barOf(third));
+    await applyWithoutBar(b, route, body, /room_revocations_max/);
+    assert.deepEqual(await grantedRooms(a, client), onlyKept);
+  }
+  assert.deepEqual(await namesHeard(b, [client]), [['sent']]);
+  await until(() => /access not_barred .*room_revocations_max/.test(b.log), 'the log line');
   await apply(b, 'revoke', { user: 'banned' });
   for (const node of nodes) assert.deepEqual([await node.metric('revoked_rooms'), await node.metric('revoked_users')], [2, 1]);
   for (const claims of [first, second, third]) await assertRoomsAtAll(stage, nodes, claims, claims === third ? both : onlyKept);
   await bar(a, first, { until: 0 });
   await bar(b, third);
   for (const claims of [first, second, third]) await assertRoomsAtAll(stage, nodes, claims, claims === first ? both : onlyKept);
+});
+
+scene('a join that lifts no bar writes nothing into the list', async (stage) => {
+  const node = await stage.start({ cluster_state_dir: stage.folder });
+  const barred = member();
+  await bar(node, barred);
+  assert.deepEqual(await roomsAtConnect(stage, node, barred), onlyKept); // The node's list is current.
+  await apply(node, 'join', { to: names('user:unbarred', 100), rooms: ['vault'] });
+  await node.stop();
+  const saved = fs.readFileSync(`${stage.folder}/room-revocations`);
+  assert.deepEqual([saved.includes(barred.sub), saved.includes('unbarred')], [true, false]);
 });
 
 scene('the bars reach a new node, and outlast a crash and a stop of all nodes', async (stage) => {

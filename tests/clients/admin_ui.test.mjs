@@ -296,6 +296,15 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     assert.ok(ada.connected);
   });
 
+  scene('bars a user by a leave, and lifts the bar by a join, as the API does', async (stage) => {
+    const node = await stage.start({ ...on, admin_ui_write: true });
+    const admin = await logIn(stage, node, 0);
+    for (const [command, count] of [['leave', 1], ['join', 0]]) {
+      admin.emit(command, '/', 'vault', 'user:ada');
+      await until(async () => await node.metric('revoked_rooms') === count, `the bars after a ${command}`);
+    }
+  });
+
   scene('does not run a command that has waited for a paused node', async (stage) => {
     const first = await freePorts(4);
     const start = async (profile, i) => {

@@ -75,6 +75,7 @@ class GeneratedClient(NodeCase):
             self.call('emit', self.models.Emit(to=['lobby'], event='news'))
             self.assertEqual(self.bob.next_event(), event)
             self.assert_heard()
+        self.apply('leave', self.models.Leave(to=['user:2'], rooms=['lobby'], until=0))  # The list has room for one bar.
 
     def check_batch(self):
         guest = self.connect('3')

@@ -119,12 +119,12 @@ error_code execute(context& app, const command& instruction) {
   return error ? error : announce_error;
 }
 
-error_code execute(context& app, std::span<const command> commands) {
-  for (const auto& instruction : commands) {
-    const error_code error = execute(app, instruction);
-    if (error && !(instruction.is_volatile && error != errc::server_stopped)) return error;
-  }
-  return {};
+/// Works like the function above, and begins the command's changes of bars.
+error_code execute(context& app, const command& instruction, bar_changes& bars) {
+  if (instruction.op == route::join) bars.lift(instruction);
+  const error_code error = execute(app, instruction);
+  if (instruction.op == route::leave) bars.set(instruction);
+  return instruction.is_volatile && error != errc::server_stopped ? error_code() : error;
 }
 
 http::error unavailable(const std::string& reason) {
@@ -140,16 +140,16 @@ http::error error_of_revoke(const failure& error) {
 /// revocation. The disconnect goes first, so that clients see it, and not the close that follows
 /// the revocation at each node.
 task<http::reply<names>> revoke(context& app, const command& instruction) {
-  constexpr double default_seconds = 86'400;
-  const std::chrono::duration<double> until(
-      instruction.until.value_or(wall_seconds() + default_seconds));
+  using span = std::chrono::duration<double>;
+  const std::optional<double> until = instruction.until;
   error_code error;
-  if (instruction.until != 0)
+  if (until != 0)
     error = execute(app, {.op = route::disconnect, .to = {room_of_user(instruction.user)}});
-  auto revoking = app.revoked.revoke(instruction.user,
-                                     std::chrono::sys_time<std::chrono::duration<double>>(until));
+  auto revoking =
+      until ? app.revoked.revoke(instruction.user, std::chrono::sys_time<span>(span(*until)))
+            : app.revoked.revoke(instruction.user);
   const outcome<names> unconfirmed = co_await revoking;
-  app.access.add({until.count() < wall_seconds() ? "unbanned" : "banned",
+  app.access.add({until && *until < wall_seconds() ? "unbanned" : "banned",
                   "api",
                   instruction.user,
                   {},
@@ -157,16 +157,6 @@ task<http::reply<names>> revoke(context& app, const command& instruction) {
   if (error) co_return unavailable("it may be partly applied: " + error.message());
   if (unconfirmed) co_return *unconfirmed;
   co_return error_of_revoke(unconfirmed.error());
-}
-
-/// Bars the earlier tokens of the users in a `leave` with `until` from its rooms. Returns the nodes
-/// that have not confirmed the bars. Call it after the `leave` itself was sent.
-task<outcome<names>> bar_rooms(context& app, const command& instruction) {
-  names users;
-  for (const std::string& room : instruction.to) users.emplace_back(user_of_room(room));
-  using span = std::chrono::duration<double>;
-  return app.barred.revoke(users, instruction.rooms,
-                           std::chrono::sys_time<span>(span(*instruction.until)));
 }
 
 http::error error_of_bar(const failure& error) {
@@ -177,28 +167,21 @@ http::error error_of_bar(const failure& error) {
 }
 
 /// Runs the commands of a request in order. Publishes and bars take other paths through the cluster
-/// than the other commands, so it waits wherever the kind changes. Returns the nodes that have not
-/// confirmed a revocation or a bar.
+/// than the other commands, so it waits wherever their order matters. Returns the nodes that have
+/// not confirmed a revocation or a change of a bar.
 task<http::reply<names>> run_commands(context& app, route op, std::span<const command> rest,
-                                      batch_publishes& publishes) {
+                                      batch_publishes& publishes, bar_changes& bars) {
   if (op == route::revoke) co_return co_await revoke(app, rest.front());
-  std::set<std::string> unconfirmed;
   while (!rest.empty()) {
-    const auto first_bar = std::ranges::find_if(rest, [](const command& instruction) {
-      return instruction.op == route::publish || instruction.bars_rooms();
-    });
-    const std::span bars(
-        first_bar, std::find_if_not(first_bar, rest.end(), std::mem_fn(&command::bars_rooms)));
-    const auto others =
-        rest.first(static_cast<std::size_t>(first_bar - rest.begin()) + bars.size());
-    const error_code error = execute(app, others);
-    std::vector<task<outcome<names>>> barring;
-    for (const command& instruction : bars) barring.push_back(bar_rooms(app, instruction));
-    for (auto& pending_bar : barring) {
-      const auto missing = co_await pending_bar;
-      if (!missing) co_return error_of_bar(missing.error());
-      unconfirmed.insert(missing->begin(), missing->end());
-    }
+    error_code error;
+    auto unsent = rest.begin();
+    while (unsent != rest.end() && !error && unsent->op != route::publish &&
+           !bars.must_precede(*unsent))
+      error = execute(app, *unsent++, bars);
+    const std::span others(rest.begin(), unsent);
+    auto barring = bars.finish();
+    const std::optional<failure> bar_error = co_await barring;
+    if (bar_error) co_return error_of_bar(*bar_error);
     if (error) co_return unavailable("it may be partly delivered: " + error.message());
     rest = rest.subspan(others.size());
     if (rest.empty()) break;
@@ -208,7 +191,7 @@ task<http::reply<names>> run_commands(context& app, route op, std::span<const co
     const auto publish_error = co_await publishes.finish();
     if (publish_error) co_return *publish_error;
   }
-  co_return names(unconfirmed.begin(), unconfirmed.end());
+  co_return bars.unconfirmed();
 }
 
 task<http::reply<names>> find_positions(const std::vector<command>& commands,
@@ -317,21 +300,26 @@ class api {
           failure{"bad_request", "event has over 4096 bytes, or args is nested over 512 deep"});
     const route_kind kind = row_of(op).kind;
     const auto key = kind == route_kind::query ? std::nullopt : idempotency_key_of(request);
+    bar_changes bars(*app_);
     auto answering = kind == route_kind::query ? answer_query(*app_, commands->front())
                      : kind == route_kind::history
                          ? answer_history_route(*app_, commands->front(), key, response)
-                         : answer_change(op, *commands, key, request, response);
+                         : answer_change(op, *commands, key, request, response, bars);
     std::string json = co_await answering;
-    if (const std::string warning = check_events(*app_, op, *commands); !warning.empty())
-      json.insert(json.size() - 1, R"(,"warning":)" + to_json(warning));
+    if (bars.lacks_bars()) json.insert(json.size() - 1, R"(,"barred":false)");
+    names warnings{bars.warning(), check_events(*app_, op, *commands)};
+    std::erase(warnings, "");
+    if (!warnings.empty())
+      json.insert(json.size() - 1,
+                  R"(,"warning":)" + to_json(fmt::format("{}", fmt::join(warnings, ". "))));
     response.json(json);
   }
 
  private:
   task<std::string> answer_change(route op, const std::vector<command>& commands,
                                   const std::optional<std::string>& key,
-                                  const http::routed_request& request,
-                                  http::responder& response) const {
+                                  const http::routed_request& request, http::responder& response,
+                                  bar_changes& bars) const {
     batch_publishes publishes(*app_, key);
     const names unreached = unreached_by(*app_, commands);
     http::reply<names> unconfirmed = names();
@@ -339,14 +327,14 @@ class api {
       const auto id = identify(*key, row_of(op).name, request.body());
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
-        unconfirmed = co_await run_commands(*app_, op, commands, publishes);
+        unconfirmed = co_await run_commands(*app_, op, commands, publishes, bars);
         co_await repeats_.settle(id, *claimed, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
         unconfirmed = co_await find_positions(commands, publishes);
       }
     } else {
-      unconfirmed = co_await run_commands(*app_, op, commands, publishes);
+      unconfirmed = co_await run_commands(*app_, op, commands, publishes, bars);
     }
     if (!unconfirmed) throw unconfirmed.error();
     if (op == route::emit) co_return R"({"ok":true})";
@@ -412,7 +400,13 @@ void run_as_api_command(context& app, const admin_command& request) {
   }
   if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(request.room);
   const auto commands = read_commands(op, to_json(body));
-  const error_code error = commands ? execute(app, *commands) : error_code();
+  const auto bars = std::make_shared<bar_changes>(app);
+  const error_code error = commands ? execute(app, commands->front(), *bars) : error_code();
+  // The Admin UI takes no answer, so only the access log tells of a bar that does not fit.
+  (void)app.io.after(milliseconds(0), [bars]() -> task<> {
+    auto barring = bars->finish();
+    (void)co_await barring;
+  });
   app.metrics.count_api(row_of(op).name, !commands ? 400 : error ? 503 : 200);
   if (!commands || error)
     throw std::runtime_error(error ? error.message() : commands.error().message);

@@ -1,5 +1,5 @@
-// Parses the JSON body of an API request into commands. A `leave` with `until` sets bars, each of
-// which revokes one room for a user's earlier tokens.
+// Parses the JSON body of an API request into commands. A `leave` sets bars, each of which
+// revokes one room for a user's earlier tokens.
 #include "gateway/program/backend/api_commands.hpp"
 
 #include "gateway/program/backend/json_fields.hpp"
@@ -65,6 +65,7 @@ class command_reader {
       return (has_to_ = read_rooms(reader_, command_.to, /*allows_user_rooms=*/true));
     if (name == "except") return read_rooms(reader_, command_.except, /*allows_user_rooms=*/true);
     if (name == "all") return reader_.boolean(command_.all);
+    if (name == "bar") return reader_.boolean(command_.bar);
     if (name == "event") return read_event(reader_, command_.event);
     if (name == "args") return read_arguments(reader_, command_.arguments);
     if (name == "volatile") return reader_.boolean(command_.is_volatile);
@@ -83,6 +84,7 @@ class command_reader {
       return is_user_room(room) && !user_of_room(room).empty() &&
              user_of_room(room).size() <= tokens::user_bytes_max;
     };
+    if (!command_.bar) return reader_.fail(R"(give only one of until and "bar":false)");
     if (command_.all || !command_.except.empty() || !std::ranges::all_of(command_.to, is_of_user))
       return reader_.fail(
           "with until, to must have only user:NAME, and all and except are not allowed");
@@ -93,7 +95,7 @@ class command_reader {
   bool is_complete() {
     if (row_.target == route_target::sockets && has_to_ == command_.all)
       return reader_.fail(R"(give either "to" or "all":true)");
-    if (command_.bars_rooms() && !can_bar()) return false;
+    if (command_.op == route::leave && command_.until && !can_bar()) return false;
     return require("event", !command_.event.empty()) && require("rooms", has_rooms_) &&
            require("room", !command_.room.empty()) && require("user", !command_.user.empty());
   }

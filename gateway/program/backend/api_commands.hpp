@@ -34,12 +34,12 @@ struct command {
   std::string room{};
   std::string user{};
   std::optional<double> until{};  // The end of a revocation in seconds since 1970, or 0 to lift it.
+  bool bar = true;
   history_range range{};
   std::optional<std::string> replaces{};
   bool is_deletion = false;  // The position in `replaces` was given as `deletes`.
 
   [[nodiscard]] bool selects_nobody() const { return !all && to.empty(); }
-  [[nodiscard]] bool bars_rooms() const { return op == route::leave && until; }
 };
 
 /// Returns the commands of a batch, or the single command of another route.

@@ -70,7 +70,7 @@ inline constexpr auto route_table = [] {
   return std::to_array<route_row>({
       {route::emit,       "emit",       change,  sockets,  batchable::yes, {"event", "args", "volatile"}},
       {route::join,       "join",       change,  sockets,  batchable::yes, {"rooms"}},
-      {route::leave,      "leave",      change,  sockets,  batchable::yes, {"rooms", "until"}},
+      {route::leave,      "leave",      change,  sockets,  batchable::yes, {"rooms", "until", "bar"}},
       {route::disconnect, "disconnect", change,  sockets,  batchable::yes, {"reconnect"}},
       {route::batch,      "batch",      change,  commands, batchable::no},
       {route::revoke,     "revoke",     change,  user,     batchable::no,  {"until"}},

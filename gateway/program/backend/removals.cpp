@@ -3,8 +3,11 @@
 #include "gateway/program/backend/removals.hpp"
 
 #include "gateway/program/backend/client_state.hpp"
+#include "gateway/tokens/claims.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <utility>
 #include <vector>
 
@@ -46,7 +49,107 @@ void forbid_rooms(context& app, const socket& client, const names& current_rooms
   }
 }
 
+/// Returns the users that `to` names, and that `except` does not name.
+names users_named_by(const command& instruction) {
+  const std::set<std::string_view> spared(instruction.except.begin(), instruction.except.end());
+  names users;
+  for (const std::string& target : instruction.to) {
+    if (is_user_room(target) && !spared.contains(target)) users.emplace_back(user_of_room(target));
+  }
+  return users;
+}
+
+/// Returns true if `except` may spare some sockets of a user, which a bar cannot tell from the
+/// rest.
+bool spares_sockets(const command& instruction) {
+  return !std::ranges::all_of(instruction.except, is_user_room);
+}
+
+/// Removes the names that no user can have. Returns false if there were none.
+bool erase_impossible(names& users) {
+  return std::erase_if(users, [](const std::string& user) {
+           return user.empty() || user.size() > tokens::user_bytes_max;
+         }) != 0;
+}
+
 }  // namespace
+
+void bar_changes::lift(const command& join) {
+  names users = users_named_by(join);
+  erase_impossible(users);
+  if (users.empty() || spares_sockets(join)) return;
+  pending_.push_back({change_kind::lift, app_.barred.lift(users, join.rooms)});
+}
+
+void bar_changes::set(const command& leave) {
+  names users = users_named_by(leave);
+  if (!leave.bar || users.empty() || leave.rooms.empty()) return;
+  if (spares_sockets(leave))
+    return note_missing_bars("except names a room or a socket, but a bar holds for a whole user");
+  if (erase_impossible(users)) note_missing_bars("a user must have 1 to 128 bytes");
+  const std::size_t pair_count = users.size() * leave.rooms.size();
+  if (pair_count > pairs_max)
+    return note_missing_bars(fmt::format("users times rooms must be at most {}", pairs_max));
+  if (leave.until) {
+    using span = std::chrono::duration<double>;
+    const std::chrono::sys_time<span> until(span(leave.until.value()));
+    pending_.push_back({change_kind::bar_with_end, app_.barred.revoke(users, leave.rooms, until)});
+  } else {
+    pending_.push_back({change_kind::bar, app_.barred.revoke(users, leave.rooms)});
+  }
+  pending_rooms_.insert(leave.rooms.begin(), leave.rooms.end());
+  pending_pairs_ += pair_count;
+}
+
+// Until a node has a bar, an earlier token gets the room there, and with it the room's events. And
+// a node closes a socket that has joined the room before the bar arrives. Commands for other rooms
+// need not wait, except that the failure of a `leave` with `until` must end its batch.
+bool bar_changes::must_precede(const command& next_command) const {
+  if (pending_.empty()) return false;
+  const auto is_pending = [this](const std::string& room) { return pending_rooms_.contains(room); };
+  return pending_pairs_ >= pairs_max || std::ranges::any_of(next_command.to, is_pending) ||
+         (next_command.op == route::join && std::ranges::any_of(next_command.rooms, is_pending)) ||
+         (pending_.back().kind == change_kind::bar_with_end && !next_command.until);
+}
+
+task<std::optional<failure>> bar_changes::finish() {
+  std::vector<change> changes = std::exchange(pending_, {});
+  pending_rooms_.clear();
+  pending_pairs_ = 0;
+  for (change& begun : changes) {
+    auto confirming = std::move(begun.confirming);
+    const outcome<names> missing = co_await confirming;
+    if (missing) {
+      unconfirmed_.insert(missing->begin(), missing->end());
+      continue;
+    }
+    const failure error = missing.error();
+    if (begun.kind == change_kind::bar_with_end) co_return error;
+    if (begun.kind == change_kind::lift) {
+      warnings_.insert("the sockets have joined, but a bar may remain: " + error.message);
+    } else {
+      note_missing_bars(error.code == "too_many_revocations" ? "room_revocations_max is reached"
+                                                             : error.message);
+    }
+  }
+  co_return std::nullopt;
+}
+
+std::string bar_changes::warning() const {
+  return fmt::format("{}", fmt::join(warnings_, ". "));
+}
+
+void bar_changes::note_missing_bars(const std::string& reason) {
+  lacks_bars_ = true;
+  if (warnings_.insert("the sockets have left, but tokens may still give the rooms: " + reason)
+          .second)
+    app_.access.add({"not_barred", "api", "", {}, reason});
+}
+
+void note_token_life(const context& app, std::optional<double> iat, double exp) {
+  app.revoked.note_token(iat, exp);
+  app.barred.note_token(iat, exp);
+}
 
 void serve_removals(const context_ptr& app) {
   auto main_nsp = app->io.sockets();

@@ -70,7 +70,6 @@ struct settings {
 /// What backend mode must know of the server's options.
 struct server_facts {
   std::size_t body_bytes_max = 0;  // The limit for API requests and hook replies.
-  std::vector<std::string> cors_origins{};
   logger log{};
   std::string state_folder{};  // Where revocations are saved, if the server has no `state_dir`.
   bool allows_eio3 = false;
