@@ -427,7 +427,7 @@ scene('static headers go with each hook and nowhere else, and the log names the 
     ['connect', 'join', 'event', 'disconnect'].map((type) => [type, 'hunter2', 'Basic hunter3:x', 'hunter4, b']),
   );
   await until(() => /stopped/.test(node.log), 'the end of the log');
-  assert.ok(node.log.includes(`hook failed type=event reason=status 308, a redirect to ${elsewhere}/hook/`), node.log);
+  assert.ok(node.log.includes(`hook failed type=event reason=status 308, a redirect to ${elsewhere}/(secret)/`), node.log);
   assert.doesNotMatch(node.log, /hunter/);
   assert.equal(followed, 0);
 
