@@ -22,7 +22,8 @@ FROM ${PACKAGE:-compiled} AS package
 FROM ${BASE}
 # ca-certificates is for rediss://, and for hooks and key sets over https.
 # One retired package source fails the update, so the installation decides.
-# The defaults are in a file, because variables would win over a user's own file.
+# The defaults are in a file, because variables would win over a user's own file. They open the chat, which has no login, to all
+# addresses of the container; whoever publishes its port decides who reaches it.
 RUN --mount=type=bind,from=package,source=/package,target=/package \
     set -- /package/*.deb \
  && if [ $# -ne 1 ]; then echo "keep only one package in build/package, not: $*" >&2; exit 1; fi \
@@ -34,7 +35,7 @@ RUN --mount=type=bind,from=package,source=/package,target=/package \
  && useradd --uid 65532 --gid 65532 --no-log-init --home-dir /nonexistent --shell /usr/sbin/nologin gossamer \
  && install -d -o 65532 -g 65532 /var/lib/gossamer \
  && mkdir -p /etc/gossamer \
- && printf '%s\n' 'web_dir = "/usr/share/gossamer/web"' 'client_dir = "/usr/share/gossamer/client"' \
+ && printf '%s\n' 'host = "::"' 'web_dir = "/usr/share/gossamer/web"' 'client_dir = "/usr/share/gossamer/client"' \
       > /etc/gossamer/gossamer.toml
 ENV GOSSAMER_CONFIG=/etc/gossamer/gossamer.toml
 

@@ -3,6 +3,7 @@
 #   docker compose -f deploy/compose.yaml up --build
 #
 # The addresses are fixed, because nginx looks names up only when it starts, and the nodes trust only nginx's address.
+# The chat has no login. Its nodes listen on the network of this file, and nginx on loopback unless PUBLISH names another address.
 name: gossamer
 
 x-confined: &confined
@@ -27,9 +28,7 @@ x-node: &node
 x-options: &options
   GOSSAMER_CLUSTER_JOIN: node1,node2,node3
   GOSSAMER_CLUSTER_SECRET_FILE: /run/secret/cluster
-  GOSSAMER_CLUSTER_LEGACY_LINKS: "false"
   GOSSAMER_CLUSTER_MEMBERS_MIN: "2"
-  GOSSAMER_CLUSTER_ON_GAP: reconnect
   GOSSAMER_CLUSTER_EXIT_WHEN_UNWELL: "true"  # Docker restarts a container that exits, but not one that is unhealthy
   GOSSAMER_STORE_FILE: /run/store/url
   GOSSAMER_TRUSTED_PROXIES: ${NETWORK:-172.29.87}.10

@@ -118,7 +118,14 @@ any_address=GOSSAMER_CLUSTER_LISTEN=127.0.0.1:7946  # A configuration may rely o
 # The nodes' program is one's own, unless it is a script or contains the supervisor.
 is_own_program() { [[ $(head -c 4 "$1" | od -An -tx1) == ' 7f 45 4c 46' ]] && ! grep -qaF 'nodes are up' "$1"; }
 
+# keeps_chat_local WORDS...: returns 0 if the nodes would listen on loopback although nobody has chosen that.
+keeps_chat_local() {
+  [[ ${1:--} == -* ]] || return 1
+  grep -q '^host = "127.0.0.1" *# default$' <<< "$(timeout "$start_time" env "$any_address" "$supervisor" "$@" --print-config 2> /dev/null)"
+}
+
 # plan FOLDER PROGRAM FLAGS... -- WORDS...: sets `supervisor` and `arguments` for a start with the release in this folder.
+# A first flag --host=:: is only a default, and so must not win over the nodes' configuration.
 plan() {
   local folder=$1 program=$2 file own=()
   shift 2
@@ -133,6 +140,7 @@ plan() {
     arguments+=("$1")
     shift
   done
+  if [[ ${arguments[0]:-} == --host=:: ]] && ! keeps_chat_local "${own[@]}" "${@:2}"; then arguments=("${arguments[@]:1}"); fi
   arguments=(--secret-file "$state/secret" "${arguments[@]}" -- "${own[@]}" "${@:2}")
 }
 

@@ -13,7 +13,9 @@ text_of_part() { if [[ $1 == app ]]; then echo program; else echo archive; fi; }
 
 # Prints the variables of a supervisor that runs the release in this folder.
 variables_for() {
-  printf '%s\n' "RUNTIME_DIRECTORY=$state/run" "STATE_DIRECTORY=$state"
+  echo "RUNTIME_DIRECTORY=$state/run"
+  # The scripts of 0.8 keep the lists of revocations here. Otherwise the nodes choose a folder for their application.
+  if [[ -e $state/revocations || -e $state/room-revocations ]]; then echo "STATE_DIRECTORY=$state"; fi
   [[ ! -e $1/app ]] || echo "LD_LIBRARY_PATH=$1/libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
 }
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Starts a cluster: several nodes on this machine, or on the hosts of an inventory, over ssh.
 #
-#   deploy/cluster/up.sh [--nodes N] [--port N]     N nodes here (default: 3, behind port 3000)
-#   deploy/cluster/up.sh --inventory FILE           see docs/cluster.md
+#   deploy/cluster/up.sh [--nodes N] [--port N]     N nodes here (default: 3, behind port 3000). The chat listens on loopback.
+#   deploy/cluster/up.sh --inventory FILE           see docs/cluster.md. Even the chat listens on all addresses, unless it has a `host`.
 #
 #   --install FILE   copies the archive of `deploy/package.sh --tarball`, or a program of your own, to the hosts. You may give both.
 #                    For hosts without gossamer, the script builds that archive by itself.
@@ -80,7 +80,7 @@ flags_for() {
 # begin_with_flags HOST-NUMBER COMMAND
 begin_with_flags() {
   flags_for "$1"
-  begin_call "$1" "$2" "${program[$1]:-$default_program}" "${own_flags[@]}" "${seeds[@]}" -- "${words[@]}"
+  begin_call "$1" "$2" "${program[$1]:-$default_program}" ${inventory:+--host=::} "${own_flags[@]}" "${seeds[@]}" -- "${words[@]}"
 }
 begin_check() { begin_with_flags "$1" check_start; }
 begin_start() { begin_with_flags "$1" up; }

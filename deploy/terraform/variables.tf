@@ -53,11 +53,6 @@ variable "config" {
 
   # The instance sets these as variables, which win over the file.
   validation {
-    condition     = !can(regex(format(local.sets_key, "cluster_legacy_links"), var.config))
-    error_message = "config must not set cluster_legacy_links. It is off, unless environment has GOSSAMER_CLUSTER_LEGACY_LINKS."
-  }
-
-  validation {
     condition     = !var.serve_chat || !can(regex(format(local.sets_key, "web_dir|client_dir"), var.config))
     error_message = "config must not set web_dir or client_dir while serve_chat is true."
   }

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from static_containers_test import CHART, COMPOSE, find, read
 
-# Each installation has its own values for these options. Other tests check the folder for bans.
-OWN = {"app", "auth_secret", "auth_audience", "api_key", "cluster_secret", "cluster_state_dir"}
+# Each installation has its own values for these options.
+OWN = {"app", "auth_secret", "auth_audience", "api_key", "cluster_secret"}
 
 
 def run(*arguments):
@@ -48,12 +48,11 @@ class Init(unittest.TestCase):
         self.assert_differences(given, set())
 
     def test_the_terraform_examples(self):
-        (legacy_links,) = find(r"'GOSSAMER_CLUSTER_LEGACY_LINKS': '(\w+)'", read("deploy/terraform/instance/boot.py"))
         for name in ("alb", "nlb"):
             with self.subTest(name):
                 of_three_nodes = read(f"deploy/terraform/examples/{name}/main.tf").replace("var.min_nodes >= 3 ? ", "")
                 given = settings(of_three_nodes + backend_example("docs/aws.md", "hcl"))
-                self.assert_differences({"cluster_legacy_links": legacy_links} | given, {"drain_delay", "drain_time"})
+                self.assert_differences(given, {"drain_delay", "drain_time"})
 
 
 if __name__ == "__main__":

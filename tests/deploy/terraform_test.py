@@ -73,7 +73,7 @@ BAD = [
      "node_subnet_ids": ["a", "b", "a"], "balancer_subnet_ids": ["c", "c"], "tags": {"AWS:team": "chat"},
      "redis_url_parameter": "chat/redis"},
     {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
-    {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
+    {"name": "sg", "config": "lanes = 2\r\ncluster_label = 'a'"},
     {"config": 'web_dir = "/srv"', "trusted_proxies": ["cloudfront.net"]},
     {"admin_ui_password_parameter": "correct-horse", "store_url_parameter": "postgresql://me:word@db/chat",
      "trusted_proxies": ["192.0.2.0/24", "::/0"]},
@@ -273,7 +273,7 @@ class Example:
         cls.name = f"gossamer-{cls.folder.name}"
         (cls.folder / "moto_override.tf").write_text(PROVIDER_OVERRIDE + cls.module_override)
         package = shutil.copy(os.environ["GOSSAMER_PACKAGE"], cls.folder)
-        variables = {"package": package, "region": cls.region, **cls.prepare()}
+        variables = {"package": package, "region": cls.region, "client_cidrs": ["0.0.0.0/0"], **cls.prepare()}
         (cls.folder / "terraform.tfvars.json").write_text(json.dumps(variables))
         terraform(cls.folder, "init")
         cls.validation = json.loads(terraform(cls.folder, "validate", "-json", codes=(0, 1)))

@@ -124,7 +124,7 @@ def accepts_zone(command: list[str]) -> bool:
 
 def configure_node(aws: Aws, command: list[str], config: str, given: dict[str, str]) -> None:
     settings = aws.settings
-    defaults = {'GOSSAMER_CLUSTER_LEGACY_LINKS': 'false'}
+    defaults: dict[str, str] = {}
     if settings['SERVE_CHAT'] == 'true':
         defaults |= {'GOSSAMER_WEB_DIR': '/usr/share/gossamer/web', 'GOSSAMER_CLIENT_DIR': '/usr/share/gossamer/client'}
     if accepts_zone(command) and not re.search(r'(?m)^[^#\w]*cluster_zone\b', config):

@@ -29,7 +29,7 @@ TEST(CompatCheck, KnowsOptions) {
   const auto all = compare_options(options.get_object());
   EXPECT_THAT(states(all),
               testing::ElementsAre("pingInterval same", "wsEngine differs",
-                                   "connectionStateRecovery differs", "skipMiddlewares same",
+                                   "connectionStateRecovery differs", "skipMiddlewares differs",
                                    "pingIntervall unknown", "keepAliveTimeout differs"));
   EXPECT_EQ(all[0].explanation,
             "`ping_interval`: jittered, so that clients are not pinged together");

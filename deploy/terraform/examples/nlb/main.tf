@@ -33,9 +33,6 @@ module "gossamer" {
     # A node that reaches no other one turns unready, and the group replaces it. Of only two nodes, each must be able to serve alone.
     GOSSAMER_CLUSTER_MEMBERS_MIN = var.min_nodes >= 3 ? "2" : "1"
 
-    # Clients of a node that may have missed events reconnect.
-    GOSSAMER_CLUSTER_ON_GAP = "reconnect"
-
     # Clients keep their sessions through an update.
     GOSSAMER_CONNECTION_STATE_RECOVERY = "true"
   }

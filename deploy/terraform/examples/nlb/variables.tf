@@ -34,9 +34,8 @@ variable "max_nodes" {
 }
 
 variable "client_cidrs" {
-  description = "IPv4 ranges that may reach the chat, which has no login."
+  description = "IPv4 ranges that may reach the chat, which has no login. 0.0.0.0/0 is everybody."
   type        = list(string)
-  default     = ["0.0.0.0/0"]
 }
 
 variable "postgres" {

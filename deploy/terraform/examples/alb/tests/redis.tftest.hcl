@@ -13,6 +13,7 @@ run "redis" {
     certificate_arn = "arn:aws:acm:eu-west-1:123456789012:certificate/1"
     domain_name     = "chat.example.org"
     zone_id         = null
+    client_cidrs    = ["203.0.113.7/32"]
     redis           = true
   }
 
