@@ -14,6 +14,8 @@ it('runs one worker, so that a variable has one value, and says how to get more'
   assert.equal(site.workers.length, 1);
   assert.equal(site.app.log.match(/one worker runs. --workers auto .*What to check first/g).length, 1);
   assert.match(await site.reload(), /^0 1 worker serves/);
+  await site.app.says('the old workers have ended');
+  assert.doesNotMatch(site.app.log, /the workers are one server/);
 });
 
 const withRules = source(1, 'require("socket.io-gossamer").attach(io, { affinity: { request: () => "game" } });');

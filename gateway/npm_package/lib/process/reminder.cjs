@@ -2,6 +2,7 @@
 'use strict';
 const { setTimeout: delay } = require('node:timers/promises');
 const { warn } = require('../base/warnings.cjs');
+const { stopState } = require('./stop.cjs');
 
 /** The child reports no changes of members, so this file asks. The pause grows, so that a lone worker stays nearly idle. */
 const pauseMsMin = 250;
@@ -10,11 +11,12 @@ const pauseMsMax = 8000;
 const answerWaitMs = 1000;
 
 /**
- * With seeds, the workers of this host do not suffice, because a firewall may keep them from all others.
+ * With seeds, the workers of this host do not suffice, because a firewall may keep them from all others. The only worker of `run`
+ * meets its successor in a reload, which does not count.
  * @type {(members: { address: string }[]) => boolean}
  */
 function hasCompany(members) {
-  if (!process.env.GOSSAMER_CLUSTER_JOIN?.trim()) return members.length > 1;
+  if (!process.env.GOSSAMER_CLUSTER_JOIN?.trim()) return members.length > 1 && !stopState.plan?.isAlone;
   return new Set(members.map(({ address }) => address.replace(/:\d+$/, ''))).size > 1;
 }
 

@@ -44,7 +44,8 @@ class StopState {
   order = { defaultDrainMs: 0, spreadMs: 0 };
   /**
    * What `gossamer run` wants of SIGTERM. With `ignoresListener`, the work is finished even if the application listens.
-   * @type {{ stopMs: number, ignoresListener: boolean } | undefined}
+   * `isAlone` is true if the flags and variables of `run` ask for one worker.
+   * @type {{ stopMs: number, ignoresListener: boolean, isAlone?: boolean } | undefined}
    */
   plan;
   /** The time until which a retirement waits for work. */

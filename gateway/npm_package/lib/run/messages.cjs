@@ -21,7 +21,7 @@
  * @property {number} [clients]
  * @typedef {{ type: 'status', status: Status } | { type: 'output', text: string } | { type: 'stop', signal: NodeJS.Signals }
  *   | { type: 'retire', drainMs?: number, defaultDrainMs: number, spreadMs: number }
- *   | { type: 'plan', plan: { stopMs: number, ignoresListener: boolean } }} Message
+ *   | { type: 'plan', plan: { stopMs: number, ignoresListener: boolean, isAlone?: boolean } }} Message
  */
 
 const cmd = 'NODE_GOSSAMER';

@@ -54,6 +54,7 @@ class Primary {
   #folder;
   #supervisor;
   #heldPorts;
+  #isAlone;
 
   /** @param {ReturnType<typeof import('./arguments.cjs').parseRun>} options */
   constructor(options) {
@@ -61,6 +62,7 @@ class Primary {
     this.#folder = workingFolder(options.script);
     const range = workerRange(this.#obstacle ? { workerCount: 1 } : options, usableCores(), process.env);
     this.#supervisor = new Supervisor(range, options);
+    this.#isAlone = range.min === 1;
     this.#heldPorts = options.stopsFirst ? new HeldPorts() : undefined;
     if (options.stopsFirst) cluster.schedulingPolicy = cluster.SCHED_RR;
   }
@@ -136,7 +138,8 @@ class Primary {
 
   /** @type {(worker: ChildProcess, ignoresListener: boolean, drainMs?: number) => void} */
   #sendPlan(worker, ignoresListener, drainMs) {
-    send(worker, { type: 'plan', plan: { stopMs: drainMs ?? this.#options.stopMs ?? stopMs, ignoresListener } });
+    const plan = { stopMs: drainMs ?? this.#options.stopMs ?? stopMs, ignoresListener, isAlone: this.#isAlone };
+    send(worker, { type: 'plan', plan });
   }
 
   /** The number of workers is known only when they serve, and a reload can change it. */
