@@ -14,7 +14,7 @@ const effectiveOptions = `buffer_bytes_max cluster_advertise cluster_control_dir
   cluster_key_files cluster_label cluster_lane_dead cluster_link_queue_bytes_max cluster_listen cluster_machine
   cluster_members_min cluster_name cluster_on_gap cluster_profile cluster_scope cluster_secret cluster_secret_file
   cluster_spare_listen cluster_state_dir cluster_write_interval cluster_zone
-  connection_state_recovery_bytes_max connection_state_recovery_revoke_when_away
+  connection_state_recovery_bytes_max
   connection_state_recovery_session_events_max connection_state_recovery_sessions_max connections_max connections_per_address_max
   events_per_second_max handshakes_per_second_max lane_hangs_after lane_inbox_bytes_max log_format log_level ops_listen
   per_message_deflate_client_max_window_bits per_message_deflate_memory_level per_message_deflate_server_max_window_bits pin_cpus
@@ -45,14 +45,15 @@ async function warningsWith(t, env, files) {
 it('an ignored variable warns once, without its value, which may even be invalid', async (t) => {
   const env = {
     GOSSAMER_ALLOW_EIO3: 'true', GOSSAMER_AUTH_SECRET: 'short', GOSSAMER_CORS_ORIGINS: '*', GOSSAMER_PORT: 'tcp://127.0.0.1:80',
-    GOSSAMER_RECOVERY_SKIP_MIDDLEWARES: 'false', GOSSAMER_CONNECTIONS_MAX: '9', GOSSAMER_STORE: '', GOSSAMER_BROADCASTS: 'Local',
+    GOSSAMER_RECOVERY_MAX_DISCONNECTION_DURATION: '5s', GOSSAMER_CONNECTIONS_MAX: '9', GOSSAMER_STORE: '',
+    GOSSAMER_BROADCASTS: 'Local',
   };
   assert.deepEqual((await warningsWith(t, env)).sort(), [
     ['GOSSAMER_ALLOW_EIO3', 'Set Socket.IO\'s option allowEIO3'],
     ['GOSSAMER_AUTH_SECRET', 'Check your clients in io.use()'],
     ['GOSSAMER_CORS_ORIGINS', 'Set Socket.IO\'s option cors.origin'],
     ['GOSSAMER_PORT', 'Give the address to your server\'s listen()'],
-    ['GOSSAMER_RECOVERY_SKIP_MIDDLEWARES', 'Set Socket.IO\'s option connectionStateRecovery.skipMiddlewares'],
+    ['GOSSAMER_RECOVERY_MAX_DISCONNECTION_DURATION', 'Set Socket.IO\'s option connectionStateRecovery.maxDisconnectionDuration'],
   ]);
 });
 

@@ -2,6 +2,7 @@
 // private folder. Each worker publishes its address there, as a seed.
 #include "gateway/program/npm_child/worker_group.hpp"
 
+#include "gateway/cluster/secret.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
@@ -30,6 +31,12 @@ T value_or_throw(config::checked<T> outcome) {
   if (const auto* const problem = std::get_if<config::problem>(&outcome))
     throw std::runtime_error(problem->text);
   return std::get<T>(std::move(outcome));
+}
+
+std::string secret_file_in(const fs::path& folder, std::string_view known_secret) {
+  const auto file = detail::own_secret_file(folder.string(), known_secret);
+  if (!file) throw std::runtime_error(file.error().text);
+  return *file;
 }
 
 unique_fd open_locked(const fs::path& path, int flags, int lock) {
@@ -172,12 +179,11 @@ void worker_group::read_members() {
 void worker_group::configure(cluster_options& options, bool only_emits) {
   const std::string_view mark = only_emits ? "-job-" : "-";
   options.join.insert(options.join.end(), seeds_.begin(), seeds_.end());
-  options.legacy_links = false;
   if (options.listen.empty()) {
     options.listen = "127.0.0.1:0";
     options.advertise = "auto";
     options.secret.clear();
-    options.secret_file = value_or_throw(supervisor::own_secret_file(folder_));
+    options.secret_file = secret_file_in(folder_, /*known_secret=*/{});
     secret_ = read_text_file(options.secret_file);
   }
   membership::address own_address = *net::parse_host_and_port(options.listen)->endpoint;
@@ -219,7 +225,7 @@ void worker_group::announce(const std::string& address) {
 
 // The member's file is written last, because a new worker that finds it then reads the secret.
 void worker_group::write_files() {
-  if (!secret_.empty() && lacks_secret()) publish_file(folder_ / "secret", secret_);
+  if (!secret_.empty() && lacks_secret()) (void)secret_file_in(folder_, secret_);
   if (!description_.empty()) publish_file(folder_ / "about", description_);
   member_lock_ = publish_file(member_path(), address_ + " " + application_);
 }

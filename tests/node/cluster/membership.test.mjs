@@ -19,8 +19,8 @@ const roomsOf = ({ worker, id }) => worker.run(({ socketOf }, id) => [...socketO
 
 describe('a client that is away', concurrently, () => {
   /** Runs the command at another worker while a member of the room `user` is away. Returns the client after its return. */
-  async function returnAfter(stage, command, env) {
-    const deployment = await Deployment.withWorkers(stage, 2, recovery, { env });
+  async function returnAfter(stage, command) {
+    const deployment = await Deployment.withWorkers(stage, 2, recovery);
     const [home, other] = deployment.workers;
     const [client] = await deployment.spread([home], { auth: { rooms: ['user', 'team'] } });
     await equip(client, {});
@@ -47,12 +47,6 @@ describe('a client that is away', concurrently, () => {
       io.socketsLeave('other');
     });
     assert.deepEqual([client.socket.recovered, await roomsOf(client)], [true, ['user', 'team', 'vault']]);
-  }));
-
-  it('recovers after a ban if revoke_when_away is off', staged(async (stage) => {
-    const client = await returnAfter(stage, ({ io }) => io.in('user').disconnectSockets(),
-      { GOSSAMER_CONNECTION_STATE_RECOVERY_REVOKE_WHEN_AWAY: 'false' });
-    assert.equal(client.socket.recovered, true);
   }));
 });
 

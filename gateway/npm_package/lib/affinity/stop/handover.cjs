@@ -19,6 +19,7 @@ const { pauseAfterWork } = require('./key_work.cjs');
 const { applicationKey } = require('../keys/rules.cjs');
 const { packState } = require('../keys/saved_state.cjs');
 const { Condition, within } = require('../keys/waits.cjs');
+const { noteLoss } = require('../../process/exit_code.cjs');
 const { awaitsKeys } = require('../../process/stop_state.cjs');
 const { warn, warnOnce } = require('../../base/warnings.cjs');
 const { drainMs: usualDrainMs, handoverMs, stopWorkMs, takerAnswerMs } = require('../../base/timeouts.cjs');
@@ -338,6 +339,7 @@ class Handover {
     if (this.#remainingMs === 0) throw new Error(overdueText);
     if (!await this.#awaitTakers()) throw new Error('no other worker takes keys');
     if (!await pauseAfterWork(keys, entry, this.#workLimits)) {
+      noteLoss();
       warnOnce('work_cut', 'this worker saves a key although handlers of its clients still run, so their later changes are lost');
     }
     if (!keys.isHeld(entry)) return {};
