@@ -8,11 +8,11 @@ const { warnOfIgnoredOptions } = require('./lib/child/ignored_options.cjs');
 const { expectsPeers, hasDefaultAdapter, obstacleFor, onNamespace, reportObstacle } = require('./lib/process/fallback.cjs');
 const { hasCluster } = require('./lib/process/groups.cjs');
 const { Integration } = require('./lib/integration.cjs');
-const { canPatch, inspect } = require('./lib/base/internals.cjs');
+const { canPatch, inspect, watchRecoveryOptions } = require('./lib/base/internals.cjs');
 const { queryKinds } = require('./lib/child/messages.cjs');
 const { mirrorOf } = require('./lib/adapter/mirror.cjs');
 const { findProgram } = require('./lib/child/program.cjs');
-const { checkRelease } = require('./lib/base/releases.cjs');
+const { checkRelease, isSupported, versionOf, watchModules } = require('./lib/base/releases.cjs');
 const { noteServer } = require('./lib/process/unserved.cjs');
 const { emitWarningsOn, refuseSetting, warnOnce, withCode } = require('./lib/base/warnings.cjs');
 
@@ -70,6 +70,8 @@ class Gossamer extends EventEmitter {
       });
     } else {
       this.#integration = new Integration(io, inspect(io), findProgram(), (gap) => this.emit('gap', gap));
+      this.on('newListener', (name) => name === 'gap' && this.#integration?.setGapListener(true));
+      this.on('removeListener', (name) => name === 'gap' && this.#integration?.setGapListener(this.listenerCount(name) > 0));
     }
     const rulesText = process.env.GOSSAMER_AFFINITY?.trim();
     if (rulesText) this.#addRules(rulesOfSetting(rulesText, 'GOSSAMER_AFFINITY'));
@@ -195,5 +197,11 @@ function attach(io, options) {
   if (options) io[handleKey][configureKey](options);
   return io[handleKey];
 }
+
+// When `attach` is called, the options that the application has set look like Socket.IO's defaults.
+watchModules((library) => {
+  const version = versionOf(library);
+  if (version && isSupported(version)) watchRecoveryOptions(library?.exports.Server.prototype);
+});
 
 module.exports = { attach };

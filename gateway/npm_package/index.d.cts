@@ -92,6 +92,7 @@ export interface HandoverResult {
 
 /** The gossamer side of one Socket.IO server. Its requests reject before the server listens, and after it has closed. */
 export interface Gossamer<OwnKey extends Key = string> {
+  /** While there is no listener, a gap that affects clients makes this worker's clients reconnect, without recovery. */
   on(event: 'gap', listener: (gap: Gap) => void): this;
   once(event: 'gap', listener: (gap: Gap) => void): this;
   off(event: 'gap', listener: (gap: Gap) => void): this;
@@ -135,6 +136,7 @@ export interface Gossamer<OwnKey extends Key = string> {
   /**
    * For a job, that is, a server without a port. Resolves when all workers have the events that it has sent since the last call.
    * Rejects if they have reached nobody, or if a worker does not confirm them.
+   * Without this call, such a loss makes the process exit with 3.
    */
   delivered(): Promise<void>;
   /** Names the socket's user, for `gossamer trace --user` and for fair limits. An empty or missing name is ignored. */

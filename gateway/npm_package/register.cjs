@@ -7,7 +7,7 @@
 const Module = require('node:module');
 const path = require('node:path');
 const { onConstruction, wrap } = require('./lib/base/internals.cjs');
-const { checkVersion, isSupported, versionOf } = require('./lib/base/releases.cjs');
+const { checkVersion, isSupported, versionOf, watchModules } = require('./lib/base/releases.cjs');
 const { noteSocketIo, watchPreload } = require('./lib/process/unserved.cjs');
 const { warn } = require('./lib/base/warnings.cjs');
 
@@ -39,9 +39,4 @@ if (/\bjest(\.js)?$/.test(process.argv[1] ?? '') || process.env.JEST_WORKER_ID) 
 watchPreload(__filename);
 // A server of a cluster would throw under Bun, whereas the preload must only warn there.
 if (process.versions.bun && !require('./lib/process/fallback.cjs').expectsPeers()) loadSocketIo();
-Object.values(require.cache).forEach(prepare);
-wrap(Module.prototype, 'load', (loadingModule, original, args) => {
-  const result = original.apply(loadingModule, args);
-  prepare(loadingModule);
-  return result;
-});
+watchModules(prepare);

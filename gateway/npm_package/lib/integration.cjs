@@ -8,7 +8,9 @@ const { Drain } = require('./server/drain.cjs');
 const { takeOver } = require('./engine/engine.cjs');
 const { guard, onFault, throwForeign, unguarded } = require('./base/faults.cjs');
 const { isWorker } = require('./process/groups.cjs');
-const { canPatch, httpServerOf, namespacesOf, patchClasses, sessionOf, setAdapterClass, wrap } = require('./base/internals.cjs');
+const {
+  canPatch, httpServerOf, namespacesOf, patchClasses, requireMiddleware, sessionOf, setAdapterClass, wrap,
+} = require('./base/internals.cjs');
 const { nextPart, offer } = require('./adapter/large_answers.cjs');
 const { Lifetime } = require('./server/lifetime.cjs');
 const { queryKinds } = require('./child/messages.cjs');
@@ -71,6 +73,7 @@ class Integration {
   /** @type {import('./affinity/affinity.cjs').Affinity | undefined} */
   affinity;
   #emitGap;
+  #hasGapListener = false;
   #release;
   /** @type {ReturnType<typeof adapterClass>} */
   #Adapter;
@@ -264,6 +267,12 @@ class Integration {
     });
   }
 
+  /** @param {boolean} hasListener Without one, the child makes the clients reconnect after a gap. */
+  setGapListener(hasListener) {
+    this.#hasGapListener = hasListener;
+    this.servingChild?.link.toChild.listenForGaps(hasListener);
+  }
+
   /** @param {import('../index.d.cts').Gap} gap */
   onGap(gap) {
     this.isReportingGap = true;
@@ -276,6 +285,7 @@ class Integration {
 
   /** @param {boolean} isFirstWorker */
   async onReady(isFirstWorker) {
+    this.setGapListener(this.#hasGapListener);
     if (isFirstWorker && this.owns(this.io.sockets.adapter) && !process.env.GOSSAMER_BROADCASTS) remindOfBroadcasts(this);
     if (!logsInfo()) return;
     const { place } = this.lifetime;
@@ -332,6 +342,7 @@ class Integration {
       socket.pid &&= conn.withNodeTag(socket.pid);
     }
     new Mirror(this, socket, claim?.number ?? conn.child.nextNumber(), ticket, connect).setUser(claim?.user ?? '');
+    if (claim?.isForeign) requireMiddleware(socket);
     return socket;
   }
 }

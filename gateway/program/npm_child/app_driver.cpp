@@ -11,10 +11,13 @@
 #include "gateway/program/npm_child/host_ops.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/node/node_metadata.hpp"
+#include "runtime/node/node_port.hpp"
 
 #include <cstdlib>
+#include <fcntl.h>
 #include <grp.h>
 #include <sys/eventfd.h>
+#include <sys/socket.h>
 #include <sysexits.h>
 
 namespace gossamer::npm_child {
@@ -52,6 +55,7 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       serves_(!arguments.only_emits),
       parts_(parts),
       retired_(::eventfd(0, EFD_CLOEXEC)),
+      confirmations_(::fcntl(upgrades_fd, F_DUPFD_CLOEXEC, 0)),
       link_(home_, link_fd, *this),
       requests_(link_, inside.connections->part_of(home_)),
       descriptors_(home_, arguments.folder),
@@ -79,7 +83,9 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
   io.cluster().on_gap([this](const gap& report) {
     unreported_gaps_.emplace(report.cause, report.node, report.affects_clients);
     link_.request_turn();
+    if (report.affects_clients && core_.gaps_end_sessions()) sockets_.sessions().close_guests();
   });
+  *core_.has_gap_handler = false;  // Only a listener of the application counts.
   (void)home_.post([this] { on_timer(home_.now()); });
 }
 
@@ -130,6 +136,8 @@ void app_driver::on_message(from_app::message& message) {
           (void)::eventfd_write(retired_.get(), 1);
         } else if constexpr (std::same_as<Kind, from_app::credentials>) {
           take_credentials(content);
+        } else if constexpr (std::same_as<Kind, from_app::listen_for_gaps>) {
+          *core_.has_gap_handler = content.is_listening;
         } else if constexpr (std::same_as<Kind, from_app::serve_keys>) {
           is_leaving_ = content.is_stopping;
           if (affinity_) affinity_->execute(content);
@@ -175,7 +183,20 @@ void app_driver::check_paths() {
   }
 }
 
+// The application's thread waits for this answer, which therefore does not queue in the link.
+void app_driver::confirm_sent(std::uint64_t number) const {
+  const auto confirm = [fd = confirmations_.get(), text = std::to_string(number)] {
+    (void)::send(fd, text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  };
+  const auto port = std::dynamic_pointer_cast<node::node_port>(membership_.adapter());
+  // The service lane writes to its links at the end of its turn, and runs a post in the next turn.
+  const bool is_queued = port != nullptr && !port->is_alone() &&
+                         port->call_in_order([confirm] { (void)lane::current()->post(confirm); });
+  if (!is_queued) confirm();
+}
+
 void app_driver::answer(const from_app::query& message) {
+  if (message.kind == query_kind::sent) return confirm_sent(message.number);
   if (message.kind == query_kind::metrics)
     return link_.send(to_app::outcome{message.number, /*is_complete=*/true, {metrics_.text()}});
   if (message.kind == query_kind::obstacle)

@@ -62,6 +62,7 @@ class app_driver final : private app_link::receiver, private detail::room_writer
   void on_event(const std::vector<std::string>& rooms) override;
   void on_timer(time_point now) override;
   void answer(const from_app::query& message);
+  void confirm_sent(std::uint64_t number) const;
   void take_credentials(const from_app::credentials& message) const;
   void stop_serving();
   void count_stall();
@@ -84,6 +85,8 @@ class app_driver final : private app_link::receiver, private detail::room_writer
   bool serves_;
   event_parts& parts_;
   const unique_fd retired_;
+  /// A copy of `upgrades_fd` for the service lane, because `descriptors_` may close the original.
+  const unique_fd confirmations_;
   app_link link_;
   relayed_requests requests_;
   descriptor_exchange descriptors_;

@@ -8,7 +8,9 @@
 #include "actors/table/callback_scope.hpp"
 #include "gateway/program/npm_child/opaque_events.hpp"
 
+#include <algorithm>
 #include <charconv>
+#include <functional>
 
 namespace gossamer::npm_child {
 
@@ -143,10 +145,24 @@ void app_sessions::close_all(disconnect_reason reason) const {
     session->gate->close(reason);
 }
 
-void app_sessions::close_guests() const {
-  for (const auto& [number, session] : std::vector(open_.begin(), open_.end())) {
-    if (session->is_guest) session->gate->close(disconnect_reason::forced_close);
+void app_sessions::close_guests() {
+  closing_guests_.clear();
+  for (const auto& [number, session] : open_) {
+    if (session->is_guest) closing_guests_.push_back(number);
   }
+  // The oldest guests close first, so that repeated gaps cannot keep one of them waiting.
+  std::ranges::sort(closing_guests_, std::greater());
+  on_timer(context_.home.now());
+}
+
+void app_sessions::on_timer(time_point) {
+  constexpr int closes_per_tick = 5;
+  for (int i = 0; i < closes_per_tick && !closing_guests_.empty(); ++i) {
+    const app_session* const guest = find(closing_guests_.back());
+    closing_guests_.pop_back();
+    if (guest != nullptr) guest->gate->close(disconnect_reason::forced_close);
+  }
+  if (!closing_guests_.empty()) context_.home.arm(*this, timer_wheel::tick);
 }
 
 void app_sessions::close_unanswered() const {

@@ -32,7 +32,7 @@ class app_client : public client,
                    public detail::heartbeat_listener,
                    public detail::upgrade_listener {};
 
-class app_sessions final : public session_acceptor {
+class app_sessions final : public session_acceptor, private timer {
  public:
   class listener {
    public:
@@ -83,8 +83,9 @@ class app_sessions final : public session_acceptor {
   [[nodiscard]] app_session* find(std::uint64_t number) const;
   [[nodiscard]] std::size_t count() const { return open_.size(); }
   void close_all(disconnect_reason reason) const;
-  /// Closes the sessions whose connection another child has, so that their clients reconnect.
-  void close_guests() const;
+  /// Closes the sessions whose connection another child has, so that their clients reconnect. It
+  /// closes 500 a second, as the engine does with its own sessions.
+  void close_guests();
   /// Closes the sessions that need this child's application, because that is blocked.
   void close_unanswered() const;
   /// Refuses all further sessions.
@@ -93,12 +94,15 @@ class app_sessions final : public session_acceptor {
  private:
   class relay;
 
+  void on_timer(time_point now) override;
+
   gate_context context_;
   app_link& link_;
   detail::lane_counts& counts_;
   listener& listener_;
   router* router_ = nullptr;  // It is null without rules of affinity.
   std::unordered_map<std::uint64_t, app_session*> open_;
+  std::vector<std::uint64_t> closing_guests_;
   socketio::frame_set last_sent_;
   bool accepts_ = true;
 };

@@ -66,6 +66,8 @@ struct app_sockets::mirror final : detail::socket_owner {
   bool is_saved = false;
   // The ticket of a returning client, from its `claim` until its `attach`.
   std::unique_ptr<detail::return_ticket> ticket;
+  // The rooms that the application has been told of meanwhile, sorted by their addresses.
+  std::vector<rooms::room_ptr> offered_rooms;
 };
 
 app_sockets::app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
@@ -148,11 +150,24 @@ void app_sockets::execute(const from_app::attach& message) {
   if (!message.rooms.empty()) (void)detail::join(socket.ref(), message.rooms);
   is_own_change_ = false;
   if (!resumed_state) return;
+  join_later_rooms(*claimed, resumed_state->rooms);
   detail::counts_of(socket).events_sent.add(resumed_state->missed.size());
   for (const auto& event : resumed_state->missed) {
     trace_delivery(socket, event->frames);
     socket.send(event->frames.frames());
   }
+}
+
+void app_sockets::join_later_rooms(mirror& returning, std::span<const rooms::room_ptr> rooms) {
+  const auto offered_rooms = std::exchange(returning.offered_rooms, {});
+  name_list names;
+  for (const auto& room : rooms) {
+    if (!std::ranges::binary_search(offered_rooms, room.get(), {}, &rooms::room_ptr::get))
+      names.emplace_back(room->name());
+  }
+  if (names.empty()) return;
+  reports_.begin_command({});
+  (void)detail::join(returning.core->ref(), std::move(names));
 }
 
 void app_sockets::execute(const from_app::claim& message) {
@@ -187,8 +202,9 @@ void app_sockets::offer(mirror& returning) {
   detail::socket_core& socket = *returning.core;
   server_.recovering->prepare(socket, returning.ticket->pid);
   to_app::claimed answer{returning.number, socket.id.text()};
-  const auto rooms = server_.recovering->rooms_of(only_lane, returning.ticket->pid);
-  for (const auto& room : rooms) answer.rooms.push_back(room->name());
+  returning.offered_rooms = server_.recovering->rooms_of(only_lane, returning.ticket->pid);
+  for (const auto& room : returning.offered_rooms) answer.rooms.push_back(room->name());
+  std::ranges::sort(returning.offered_rooms, {}, &rooms::room_ptr::get);
   if (const auto* const data = socket.extra().data[data_key].if_string()) answer.data = *data;
   link_.send(std::move(answer));
   socket.extras.reset();
@@ -259,6 +275,7 @@ void app_sockets::end(mirror& target, disconnect_reason reason) {
   const bool lacks_data = sessions != nullptr && !target.is_saved &&
                           target.core->state == detail::socket_state::connected;
   const session_id pid = lacks_data ? sessions->pid_of(*target.core) : session_id();
+  target.offered_rooms.clear();  // Rooms must not outlive their namespace.
   detail::end_socket(*target.core, reason);
   if (lacks_data) sessions->discard(only_lane, pid);
   reports_.forget(target.number);

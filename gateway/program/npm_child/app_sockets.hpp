@@ -83,6 +83,8 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& nsp);
   /// Answers a `claim` with the id, the rooms and the data that the returning client had.
   void offer(mirror& returning);
+  /// Joins those of the session's `rooms` that a command has added while middleware decided.
+  void join_later_rooms(mirror& returning, std::span<const rooms::room_ptr> rooms);
   void end(mirror& target, disconnect_reason reason);
   /// Holds the session's later packets until the other nodes know the room.
   void hold(const mirror& joiner, std::string_view room);

@@ -23,7 +23,7 @@
 namespace gossamer::npm_child {
 
 /// The version of these messages. The npm package and the program must have the same version.
-inline constexpr std::string_view link_version = "5";
+inline constexpr std::string_view link_version = "6";
 
 using text_list = std::vector<std::string_view>;
 using name_list = std::vector<std::string>;
@@ -110,7 +110,7 @@ enum class key_event : std::uint8_t {
 };
 enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
 enum class tcp_option : std::uint8_t { keep_alive_seconds, no_delay, reset };
-enum class query_kind : std::uint8_t { metrics, members, synced, round_trip, obstacle };
+enum class query_kind : std::uint8_t { metrics, members, synced, round_trip, obstacle, sent };
 enum class emitter_kind : std::uint8_t {
   join,
   leave,
@@ -302,7 +302,9 @@ struct answer_peer {
   friend void fields(auto& io, answer_peer& self) { io(self.number, self.payload); }
 };
 
-/// Asks the child about its own state. The child answers with an `outcome`.
+/// Asks the child about its own state. The child answers with an `outcome`, except for the kind
+/// `sent`: it writes that number as a decimal packet to `upgrades_fd`, once it has written the
+/// earlier messages to its links to other nodes, as far as those take them.
 struct query {
   /// A query with the number 0 gets no `outcome`. It reports that the event loop makes progress.
   std::uint64_t number = 0;
@@ -536,6 +538,13 @@ struct withhold {
   friend void fields(auto& io, withhold& self) { io(self.session, self.action); }
 };
 
+/// Says whether the application listens for gaps. While it does not, a gap makes its clients
+/// reconnect.
+struct listen_for_gaps {
+  bool is_listening = false;
+  friend void fields(auto& io, listen_for_gaps& self) { io(self.is_listening); }
+};
+
 using message =
     std::variant<send, close, attach, claim, save, detach, change_room, divert, await_drain,
                  client_ack, declare, broadcast, deliver, command, ask_clients, tell_peers,
@@ -543,7 +552,7 @@ using message =
                  credentials, count_bytes, set_tcp_option, translation, operator_result, name_user,
                  received, refusal, serve_keys, locate_key, hold_key, release_key, tell_worker,
                  open_guest, route_socket, route_input, key_report, pipe_flow, response_written,
-                 spare_readers, drop_acks, withhold>;
+                 spare_readers, drop_acks, withhold, listen_for_gaps>;
 
 }  // namespace from_app
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { slowness, waitFor } from '../../lib/wait.mjs';
-import { assertBroadcasts, each, range } from '../cluster/lib.mjs';
+import { assertBroadcasts, causeGap, each, range } from '../cluster/lib.mjs';
 import { childrenOf } from '../project.mjs';
 import {
   alone, claim, costlyLayouts, disconnected, journalOf, keyAt, newKey, next, reconnecting, recorded, sharing, stalled,
@@ -146,3 +146,11 @@ for (const [place, layout] of costlyLayouts) {
     }));
   });
 }
+
+it('a gap without a listener at the holder makes a moved socket reconnect', alone({ count: 2 }, async (arena, front, holder) => {
+  const guest = await arena.guest(front, holder);
+  await holder.run(({ gossamer }) => void gossamer.removeAllListeners('gap'));
+  await holder.synced();
+  await causeGap(front);
+  assert.equal(await disconnected(guest), 'transport close');
+}));

@@ -5,7 +5,8 @@ import { within } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { get } from '../../lib/launcher.mjs';
 import { patience_ms, waitFor } from '../../lib/wait.mjs';
-import { assertBroadcasts, assertNoGaps, each, ended, linked, range, staged, websocket } from './lib.mjs';
+import { Deployment, comeBack, equip, recovery, united } from './deployment.mjs';
+import { assertBroadcasts, assertNoGaps, causeGap, each, ended, linked, range, staged, websocket } from './lib.mjs';
 
 const restart = { cause: 'restart', node: '', affectsClients: false };
 
@@ -107,5 +108,49 @@ describe('faults', { concurrency: 2 }, () => {
     await linked(app.workers);
     await assertBroadcasts(app.workers, clients);
     await assertNoGaps([sender]);
+  }));
+});
+
+describe('a gap', () => {
+  async function withClient(stage, prepare = () => {}) {
+    const deployment = await Deployment.withWorkers(stage, 2, recovery);
+    const [home, sender] = deployment.workers;
+    await home.run(prepare);
+    const [client] = await deployment.spread([home]);
+    await equip(client, {});
+    return { home, sender, client };
+  }
+  const unheard = {
+    'has never listened': undefined,
+    'listens no more': ({ attach, io }) => void attach(io).on('gap', () => {}).removeAllListeners('gap'),
+  };
+
+  for (const [state, prepare] of Object.entries(unheard)) {
+    it(`makes the clients reconnect without recovery if the application ${state}`, staged(async (stage) => {
+      const { home, sender, client } = await withClient(stage, prepare);
+      await causeGap(sender);
+      await waitFor(() => client.disconnects.length > 0, 'the disconnect');
+      assert.deepEqual([client.disconnects, client.socket.active], [['transport close'], true]);
+      assert.equal(await comeBack(client, home), false);
+    }));
+  }
+
+  it('is left to a listener, also after the child has restarted', staged(async (stage) => {
+    const { home, sender, client } = await withClient(stage,
+      ({ attach, io, notes }) => void attach(io).on('gap', ({ cause }) => notes.push(cause)));
+    for (const count of [1, 2]) {
+      await causeGap(sender);
+      assert.deepEqual(await home.takeNotes(1), ['refused']);
+      // The second report comes a second after the first, when the client would have been closed.
+      await causeGap(sender);
+      assert.deepEqual(await home.takeNotes(1), ['refused']);
+      assert.equal(await client.ask('worker'), home.pid);
+      if (count === 2) break;
+      process.kill(home.child(), 'SIGKILL');
+      assert.deepEqual(await home.takeNotes(1), ['restart']);
+      await comeBack(client, home);
+      await united([home, sender]);
+    }
+    assert.equal(client.disconnects.length, 1);
   }));
 });

@@ -58,6 +58,10 @@ export async function fillQueues(sender) {
   }
 }
 
+/** Causes a gap at the other workers, by a command that names more rooms than a message may. */
+export const causeGap = (sender) =>
+  sender.run(({ io }) => io.except(Array.from({ length: 70_000 }, (_, i) => `${i}`)).socketsJoin('x'));
+
 export async function assertNoGaps(workers) {
   assert.deepEqual((await each(workers, (worker) => worker.gaps())).flat(), []);
 }

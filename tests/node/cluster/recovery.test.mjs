@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 import { Loops } from '../../cluster/lib/loops.mjs';
 import { waitFor } from '../../lib/wait.mjs';
+import { Deployment, comeBack, equip as welcome, goAway, serve, united } from './deployment.mjs';
 import { assertNoGaps, barrier, each, isControl, itOnGossamer, linked, polling, range, staged, websocket } from './lib.mjs';
 import { stickyPortOf } from '../workers/plain.cjs';
 
@@ -164,3 +165,122 @@ itOnGossamer('a client that repeats its CONNECT while its session is claimed get
   assert.deepEqual(await client.worker.fetchIds([]), [state.id]);
   assert.deepEqual(client.connects, [false, true]);
 }));
+
+describe('middleware at a recovery', () => {
+  /**
+   * Two workers, and a member of the room `feed` that has left the first one. Their middleware notes `socket.recovered`, and
+   * then waits for the scope's `decide`. With `attaches`, they have no preload.
+   */
+  async function withAwayClient(stage, connectionStateRecovery, attaches) {
+    const deployment = await Deployment.start(stage, { isOrdinary: attaches });
+    const workers = await each(range(2), () => deployment.fork());
+    if (attaches) await each(workers, (worker) => worker.run(({ load }) => void load()));
+    await each(workers, (worker) => serve(worker, { options: { connectionStateRecovery }, usesStreams: true, attaches }));
+    await united(workers);
+    const [client] = await deployment.spread([workers[0]], { auth: { rooms: ['feed'] } });
+    await welcome(client, {});
+    await goAway(client);
+    await each(workers, (worker) => worker.run((scope) => {
+      scope.decide = (next) => next();
+      scope.io.use((socket, next) => {
+        scope.notes.push(socket.recovered);
+        scope.decide(next);
+      });
+    }));
+    return { client, workers };
+  }
+  const checksAt = (worker) => worker.run(({ notes }) => notes.splice(0));
+  /** Returns when the other worker has all that this one has sent. */
+  const confirm = (worker) => worker.run(({ io }) => io.fetchSockets().then(() => {}));
+
+  /** Connects the client to the worker, whose middleware leaves its `next` in the scope's `waiting`. */
+  async function awaitMiddleware(client, worker) {
+    await worker.run((scope) => {
+      scope.waiting ??= [];
+      scope.decide = (next) => scope.waiting.push(next);
+    });
+    client.agent.destroy();
+    client.agent.worker = worker;
+    client.socket.connect();
+    assert.deepEqual(await worker.takeNotes(1), [true]);
+  }
+  const admit = (worker) => worker.run(({ waiting }) => waiting.splice(0).forEach((next) => next()));
+
+  for (const [way, attaches] of [['the preload', false], ['attach()', true]]) {
+    itOnGossamer(`runs by default in each process but the one that has saved the session, with ${way}`, staged(async (stage) => {
+      const { client, workers: [first, second] } = await withAwayClient(stage, {}, attaches);
+      for (const [worker, checks] of [[first, []], [second, [true]], [second, []], [first, [true]]]) {
+        assert.deepEqual([await comeBack(client, worker), await checksAt(worker)], [true, checks]);
+        await goAway(client);
+      }
+    }));
+
+    for (const skipMiddlewares of [true, false]) {
+      const register = attaches ? itOnGossamer : test;
+      register(`follows skipMiddlewares: ${skipMiddlewares}, with ${way}`, staged(async (stage) => {
+        const { client, workers: [, second] } = await withAwayClient(stage, { skipMiddlewares }, attaches);
+        assert.deepEqual([await comeBack(client, second), await checksAt(second)], [true, skipMiddlewares ? [] : [true]]);
+      }));
+    }
+  }
+
+  // Socket.IO sends the missed events before the middleware.
+  itOnGossamer('gives a client that it refuses no event and no room', staged(async (stage) => {
+    const { client, workers: [first, second] } = await withAwayClient(stage, {});
+    await first.emit('feed', 'secret', 1);
+    await awaitMiddleware(client, second);
+    await second.emit('feed', 'secret', 2);
+    const refusal = once(client.socket, 'connect_error');
+    await second.run(({ waiting }) => waiting.pop()(new Error('banned')));
+    assert.equal((await refusal)[0].message, 'banned');
+    assert.deepEqual([client.socket.receiveBuffer, client.got('secret')], [[], []]);
+    assert.deepEqual(await second.run(({ io }) => [...io.sockets.adapter.rooms.keys()]), []);
+    assert.deepEqual(await first.fetchIds('feed'), []);
+  }));
+
+  itOnGossamer('loses no event and no join while it is slow', staged(async (stage) => {
+    const { client, workers: [first, second] } = await withAwayClient(stage, {});
+    await first.emit('feed', 'news', 'while away');
+    await awaitMiddleware(client, second);
+    for (const [i, worker] of [first, second].entries()) {
+      await worker.run(({ io }, room) => {
+        io.in('feed').socketsJoin(room);
+        io.to(room).emit('news', room);
+      }, `room ${i}`);
+      await confirm(worker);
+    }
+    await admit(second);
+    await client.connected(2);
+    for (const room of ['room 0', 'room 1']) await first.emit(room, 'news', `later in ${room}`);
+    await client.gets('news', ['while away', 'room 0', 'room 1', 'later in room 0', 'later in room 1']);
+    assert.deepEqual((await stateOf(client)).rooms, new Set([client.id, 'feed', 'room 0', 'room 1']));
+    assert.deepEqual(client.connects, [false, true]);
+  }));
+
+  itOnGossamer('gives a client nothing that loses a room while it is slow', staged(async (stage) => {
+    const { client, workers: [first, second] } = await withAwayClient(stage, {});
+    await awaitMiddleware(client, second);
+    await first.run(({ io }) => {
+      io.socketsLeave('feed');
+      io.to('feed').emit('secret', 1);
+    });
+    await confirm(first);
+    await admit(second);
+    await waitFor(() => client.socket.io.engine.readyState === 'closed', 'the close');
+    assert.deepEqual([client.connects, client.socket.receiveBuffer, client.got('secret')], [[false], [], []]);
+  }));
+
+  // Socket.IO cleans up by the id, which both sockets have.
+  itOnGossamer('takes no room from the next socket of a client that has not waited for it', staged(async (stage) => {
+    const { client, workers: [first, second] } = await withAwayClient(stage, {});
+    await awaitMiddleware(client, second);
+    client.socket.io.engine.close();
+    await waitFor(() => second.run(({ io }) => io.engine.clientsCount === 0), 'the end of the first attempt');
+    await awaitMiddleware(client, second);
+    await admit(second);
+    await client.connected(2);
+    assert.deepEqual(await stateOf(client), { id: client.id, data: {}, rooms: new Set([client.id, 'feed']), recovered: true });
+    await first.emit('feed', 'news', 1);
+    await client.gets('news', [1]);
+  }));
+});

@@ -1,19 +1,21 @@
-// An emit overtakes the earlier socketsJoin or socketsLeave of a third worker about as rarely as with the Redis adapter.
+// An emit overtakes the earlier command of a third worker, such as socketsLeave, no more often than with the Redis adapter.
 //
-// Nothing orders the two, so both adapters may lose the race. The same application runs on both, and their rounds alternate, so
-// the load of the machine hits them alike.
+// The command has left its process when the call returns, but a busy receiver, like a busy Redis, may still read the emit first.
+// So the races run the same application on both adapters. Their rounds alternate, and the load of the machine hits them alike.
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { it } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { unique } from '../../clients/lib/server.mjs';
+import { waitFor } from '../../lib/wait.mjs';
 import { request } from '../../nemesis/lib/http.mjs';
 import { Crew } from './crew.mjs';
-import { assertNoGaps, each, range, staged } from './lib.mjs';
+import { assertNoGaps, each, range, staged, websocket } from './lib.mjs';
 
 const rounds = range(300);
 /** A burst of load can spoil a series, whereas a fault of the product spoils all. */
 const seriesMax = 3;
-const allowedBeside = (redisCount) => 2 * redisCount + 0.03 * rounds.length;
+const allowedBeside = (redisCount) => redisCount + 0.005 * rounds.length;
 
 const races = {
   'socketsJoin in one request, and an emit in the next': {
@@ -79,3 +81,39 @@ for (const [title, race] of Object.entries(races)) {
     await assertNoGaps(crews[0].app.workers);
   })());
 }
+
+/** The child stays stopped for this time unless the call returns earlier. A call waits for up to a second. */
+const stopMs = 300;
+
+const commands = [['socketsJoin', 'new', [1]], ['socketsLeave', 'old', []], ['disconnectSockets', false, []]];
+
+for (const [method, argument, reports] of commands) {
+  it(`${method} counts for the next emit of a third worker, although its own child was slow`, staged(async (stage) => {
+    const app = await stage.app({ workers: 3 });
+    const [home, emitter, commander] = app.workers;
+    const [client] = await app.spread({ ...websocket, rooms: ['old'], reconnection: false }, [home]);
+    const { id } = client;
+    const resume = stage.pause(commander.child());
+    const command = commander.run(({ io }, id, method, argument) => io.in(id)[method](argument), id, method, argument);
+    if (await Promise.race([command, delay(stopMs, 'waits')]) === 'waits') resume();
+    await command;
+    await emitter.emit(argument || 'old', 'report', 1);
+    await emitter.emit(id, 'fence', true);
+    await waitFor(() => client.got('fence').length + client.disconnects.length > 0, 'the fence or the disconnect');
+    assert.deepEqual(client.got('report'), reports);
+  }));
+}
+
+it('a stopped child delays the commands of its worker only once, and sends them later', staged(async (stage) => {
+  const app = await stage.app({ workers: 2 });
+  const [home, commander] = app.workers;
+  const [client] = await app.spread(websocket, [home]);
+  const resume = stage.pause(commander.child());
+  // With a wait of a second for each command, the call would exceed the test's patience.
+  await commander.run(async ({ io }, id, rooms) => {
+    for (const room of rooms) await new Promise((resolve) => setImmediate(resolve, io.in(id).socketsJoin(room)));
+  }, client.id, rounds.map(String));
+  resume();
+  await commander.fetchIds();
+  assert.equal(await home.run(({ socketOf }, id) => socketOf(id).rooms.size, client.id), 1 + rounds.length);
+}));

@@ -12,8 +12,9 @@ const settings = JSON.parse(process.env.APP_SETTINGS);
 // The test knows a process in another pid namespace by the pid of its `unshare`.
 const pid = Number(process.env.APP_PID ?? process.pid);
 
-/** It loads the package at the first call, so that a plain application never has it. */
-const attach = (...args) => require('../../../gateway/npm_package/index.cjs').attach(...args);
+/** The package is loaded at the first call, so that a plain application never has it. */
+const load = () => require('../../../gateway/npm_package/index.cjs');
+const attach = (...args) => load().attach(...args);
 
 /** Tells `dial` which process has accepted the connection. */
 const answerPid = (_, response) => response.writeHead(204, { 'x-pid': pid }).end();
@@ -29,7 +30,7 @@ function block(file, ms) {
 function offer(scope) {
   const evaluate = (source, args) => vm.runInThisContext(source)(scope, ...args);
   const socketOf = (id) => scope.io.sockets.sockets.get(id);
-  Object.assign(scope, { attach, block, cluster, evaluate, fs, socketOf, exits: {}, notes: [] });
+  Object.assign(scope, { attach, block, cluster, evaluate, fs, load, socketOf, exits: {}, notes: [] });
   cluster.on('exit', (worker, code, signal) => { scope.exits[worker.process.pid] = { code, signal }; });
   const control = new WebSocket(`ws+unix://${settings.control}:/${pid}`).on('message', async (message) => {
     const { number, source, args } = v8.deserialize(message);

@@ -295,8 +295,8 @@ function adapterClass(InMemoryAdapter, integration) {
     // -- commands --
 
     /**
-     * The child passes a command to other nodes and to sessions that are away. It leaves at once, because the application may
-     * make another process emit next. `changeOwnSockets` is Socket.IO's own method.
+     * The child passes a command to other nodes and to sessions that are away. It leaves before this returns, because the
+     * application may make another process emit next. `changeOwnSockets` is Socket.IO's own method.
      * @type {(kind: number, selection: Selection, rooms: unknown[], changeOwnSockets: () => void) => void}
      */
     runCommand(kind, selection, rooms, changeOwnSockets) {
@@ -314,7 +314,7 @@ function adapterClass(InMemoryAdapter, integration) {
       if (!child?.hasCluster) return changeOwnSockets();
       return child.link.together(() => {
         changeOwnSockets();
-        if (!isLocal) child.link.flushNow();
+        if (!isLocal) child.sendCommand();
       });
     }
 

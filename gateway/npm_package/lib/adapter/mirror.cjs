@@ -3,7 +3,7 @@
 'use strict';
 const { guard, unguarded } = require('../base/faults.cjs');
 const { checkClasses } = require('../base/filters.cjs');
-const { isDynamic, namespacesOf } = require('../base/internals.cjs');
+const { abandonSocket, isDynamic, namespacesOf } = require('../base/internals.cjs');
 const { offer } = require('./large_answers.cjs');
 const { reasons } = require('../child/messages.cjs');
 const { nameOfRoom, namesOfRooms, packArguments, roomOfName } = require('../base/values.cjs');
@@ -35,6 +35,8 @@ class Mirror {
   /** @type {string | undefined} the room whose next change the child already has */
   #knownChange;
   #reason = 'server namespace disconnect';
+  /** @type {(() => void) | undefined} listens for the end of the session, until middleware has decided on a recovered socket */
+  #abandon;
 
   /**
    * @param {import('../integration.cjs').Integration} integration
@@ -53,6 +55,12 @@ class Mirror {
     // If middleware changes the id, the new id becomes an ordinary room.
     this.firstId = socket.conn.protocol === 4 ? socket.id : '';
     socket[mirrorKey] = this;
+    if (socket.recovered) this.#conn.once('close', (this.#abandon = () => abandonSocket(socket)));
+  }
+
+  #endAdmission() {
+    if (this.#abandon) this.#conn.off('close', this.#abandon);
+    this.#abandon = undefined;
   }
 
   get #toChild() {
@@ -71,6 +79,7 @@ class Mirror {
     const conn = this.#conn;
     const { link, namespaces, sockets, socketCounts, hasCluster, hasOtherSenders } = conn.child;
     const name = this.#integration.nameOf(nsp);
+    this.#endAdmission();
     conn.routeOf(this.socket)?.onConnect(this.socket, this.#connectFrames);
     if (!namespaces.has(nsp)) {
       namespaces.add(nsp);
@@ -139,6 +148,7 @@ class Mirror {
   detach() {
     const { sockets, socketCounts } = this.#conn.child;
     const name = this.#namespace;
+    this.#endAdmission();
     this.#conn.routeOf(this.socket)?.onSocketEnd(this.socket, this.#reason);
     if (name || this.socket.recovered) this.#toChild.detach(this.number, Math.max(0, reasons.indexOf(this.#reason)));
     if (!name) return;

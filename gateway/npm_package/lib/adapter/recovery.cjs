@@ -2,6 +2,7 @@
 //
 // Limits: a session recovers only in this process if its data exceeds `dataBytesMax` or cannot be copied.
 'use strict';
+const { randomUUID } = require('node:crypto');
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { guard } = require('../base/faults.cjs');
@@ -15,7 +16,8 @@ const { warn, warnOnce } = require('../base/warnings.cjs');
 /**
  * @typedef {import('../engine/connection.cjs').Connection} Connection
  * @typedef {import('../affinity/sockets/socket_route.cjs').SocketRoute['repeats']} Repeats
- * @typedef {{ number: number, user: string, session: object, repeats?: Repeats }} ClaimedSession
+ * @typedef {{ number: number, user: string, session: object, isForeign: boolean, repeats?: Repeats }} ClaimedSession
+ *   A session is foreign if another process has saved it.
  */
 
 /** The child replaces this last argument of an event by its offset, with leading zeros. */
@@ -31,6 +33,8 @@ class Recovery {
    *   timer: NodeJS.Timeout }>}
    */
   #localSessions = new Map();
+  /** Tells the sessions that this process has saved from those of other processes. */
+  #saver = randomUUID();
   #peakSocketCount = 0;
   #batches = new ClaimBatches();
   /** @type {WeakMap<Connection, Map<string, { answer: Promise<ClaimedSession | undefined> }>>} by namespace and ticket */
@@ -92,7 +96,7 @@ class Recovery {
     return this.#ask(conn, namespace, ticket, (claim, number) => {
       const saved = claim.data.toString();
       const local = this.#localSessions.get(pid);
-      const { id, data, stays, key, keySinceUs, repeats = local?.repeats, user = '', rooms: formerRooms = [id] }
+      const { id, data, saver, stays, key, keySinceUs, repeats = local?.repeats, user = '', rooms: formerRooms = [id] }
         = unpack(Buffer.from(saved, 'base64'));
       // A key that has been lost and claimed again has other state than the session has seen.
       const lacksKey = key !== undefined && conn.router?.affinity.keys.held.get(key)?.tenure.sinceUs !== keySinceUs;
@@ -106,7 +110,7 @@ class Recovery {
       const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
         .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
       const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
-      return { number, user, session, repeats };
+      return { number, user, session, isForeign: saver !== this.#saver, repeats };
     });
   }
 
@@ -158,7 +162,7 @@ class Recovery {
       return warnOnce('recovery_unavailable', 'sessions do not recover, because the application wraps the in-memory adapter');
     }
     const rooms = [...socket.rooms];
-    const session = { id, rooms: namesOfRooms(rooms), user: mirrorOf(socket)?.user };
+    const session = { id, saver: this.#saver, rooms: namesOfRooms(rooms), user: mirrorOf(socket)?.user };
     const route = socket.conn.routeOf(socket);
     const entry = route?.lastEntry;
     const repeats = route?.repeats.size ? new Map(route.repeats) : undefined;

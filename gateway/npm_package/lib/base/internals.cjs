@@ -23,7 +23,7 @@ const { withCode } = require('./warnings.cjs');
 
 const privateMembers = {
   Server: ['_adapter', '_nsps', '_parser', 'encoder', 'eio', 'httpServer', 'opts', 'parentNsps'],
-  Namespace: ['_createSocket', '_doConnect', '_onServerSideEmit'],
+  Namespace: ['_createSocket', '_doConnect', '_onServerSideEmit', 'run'],
   Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'ack', 'acks', 'emitReserved', 'emitUntyped', 'fns',
     'notifyOutgoingListeners', 'onack', 'onevent', 'run'],
   Client: ['decoder', 'writeToEngine'],
@@ -37,6 +37,9 @@ const releases = new WeakMap();
 /** @type {WeakSet<object>} */
 const patchedPrototypes = new WeakSet();
 const movedKey = Symbol('moved');
+const uncheckedKey = Symbol('unchecked');
+/** Marks the options of recovery with whether the application has set `skipMiddlewares`. All copies of this package share it. */
+const choiceKey = Symbol.for('socket.io-gossamer.choosesMiddleware');
 let isInspecting = false;
 /** @type {Socket['conn'] | undefined} */
 let sessionOfHandler;
@@ -107,17 +110,60 @@ function inspect(io) {
 }
 
 /**
+ * Calls `onFirstValue` when a constructor has assigned the member.
+ * @type {(prototype: object, name: string, onFirstValue: (self: any) => void) => void}
+ */
+function onAssignment(prototype, name, onFirstValue) {
+  Object.defineProperty(prototype, name, {
+    configurable: true,
+    set(value) {
+      Object.defineProperty(this, name, { value, configurable: true, enumerable: true, writable: true });
+      onFirstValue(this);
+    },
+  });
+}
+
+/**
+ * Notes for each new server whether its application has set `skipMiddlewares`, before Socket.IO fills in the default. Socket.IO
+ * copies the mark into the completed options, so it is also right for a further server that is made with those.
+ * @param {object} prototype
+ */
+function watchRecoveryOptions(prototype) {
+  onAssignment(prototype, 'opts', ({ opts }) => {
+    const options = opts?.connectionStateRecovery;
+    if (options) opts.connectionStateRecovery = { [choiceKey]: options.skipMiddlewares !== undefined, ...options };
+  });
+}
+
+/**
+ * Makes a recovered socket pass the middleware, unless its application is known to have set `skipMiddlewares`. Socket.IO skips it
+ * only for a socket that is `recovered`, so the socket hides that until its middleware begins.
+ * @param {Socket} socket has just been made
+ */
+function requireMiddleware(socket) {
+  if (!Reflect.get(socket.server.opts.connectionStateRecovery ?? {}, choiceKey)) {
+    Object.assign(socket, { recovered: false, [uncheckedKey]: true });
+  }
+}
+
+/**
+ * Ends a recovered socket whose client has gone during the middleware. Socket.IO would do that only after the middleware, and so
+ * take the rooms from the client's next socket, which has the same id.
+ * @param {Socket} socket
+ */
+function abandonSocket(socket) {
+  socket._cleanup();
+  socket._cleanup = socket.leave = () => {};
+}
+
+/**
  * Calls `prepare` for each new server, when it has its main namespace but no engine yet.
  * @param {object} prototype
  * @param {(io: Server) => void} prepare
  */
 function onConstruction(prototype, prepare) {
-  Object.defineProperty(prototype, 'sockets', {
-    configurable: true,
-    set(value) {
-      Object.defineProperty(this, 'sockets', { value, configurable: true, enumerable: true, writable: true });
-      if (!isInspecting) prepare(this);
-    },
+  onAssignment(prototype, 'sockets', (io) => {
+    if (!isInspecting) prepare(io);
   });
 }
 
@@ -145,6 +191,10 @@ function patchClasses({ prototypes }, hooks, workHooks) {
   patchedPrototypes.add(prototypes.Socket);
   wrap(prototypes.Namespace, '_createSocket', (nsp, create, [client, auth]) =>
     hooks.createSocket(nsp, client, auth, (usedAuth) => create.call(nsp, client, usedAuth)));
+  wrap(prototypes.Namespace, 'run', (nsp, run, args) => {
+    if (args[0][uncheckedKey]) args[0].recovered = true;
+    return run.apply(nsp, args);
+  });
   wrap(prototypes.Socket, '_onconnect', (socket, connect) => hooks.connect(socket, () => connect.call(socket)));
   /** @type {(name: string, hook: (socket: Socket, argument: any) => void) => void} */
   const before = (name, hook) => wrap(prototypes.Socket, name, (socket, original, args) => {
@@ -454,8 +504,9 @@ const awaitedAckIdsOf = (socket) => [...socket.acks.keys()];
 const deliverAck = (socket, packet) => socket.onack(packet);
 
 module.exports = {
-  awaitedAckIdsOf, canPatch, closeMovedSocket, closeSocket, decodePacket, decoderOf, deliverAck, deliverPacket, emitServerEvent,
-  hasDynamicNamespaces, httpServerOf, inspect, isDynamic, namespacesOf, nextAckIdOf, notifyOutgoing, onConstruction, patchClasses,
-  patchEngine, patchForAffinity, reportError, sendPacket, sessionOf, sessionPrototypeOf, setAdapterClass, skipAckIds,
-  runningSession, stopConnectTimeout, transportPrototypeOf, webSocketClassOf, wrap, writeFrames,
+  abandonSocket, awaitedAckIdsOf, canPatch, closeMovedSocket, closeSocket, decodePacket, decoderOf, deliverAck, deliverPacket,
+  emitServerEvent, hasDynamicNamespaces, httpServerOf, inspect, isDynamic, namespacesOf, nextAckIdOf, notifyOutgoing,
+  onConstruction, patchClasses, patchEngine, patchForAffinity, reportError, requireMiddleware, runningSession, sendPacket,
+  sessionOf, sessionPrototypeOf, setAdapterClass, skipAckIds, stopConnectTimeout, transportPrototypeOf, watchRecoveryOptions,
+  webSocketClassOf, wrap, writeFrames,
 };

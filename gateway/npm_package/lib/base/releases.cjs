@@ -1,8 +1,20 @@
-// Which releases of socket.io this package supports.
+// Finds the copies of socket.io that a process loads, and says which releases this package supports.
 'use strict';
 const { readFileSync } = require('node:fs');
+const Module = require('node:module');
 const path = require('node:path');
+const { wrap } = require('./internals.cjs');
 const { withCode } = require('./warnings.cjs');
+
+/** @param {(loadedModule: NodeJS.Module | undefined) => void} visit gets the modules that are loaded, and each later one */
+function watchModules(visit) {
+  Object.values(require.cache ?? {}).forEach(visit);
+  wrap(Module.prototype, 'load', (loadingModule, original, args) => {
+    const result = original.apply(loadingModule, args);
+    visit(loadingModule);
+    return result;
+  });
+}
 
 /**
  * @param {NodeJS.Module | undefined} library
@@ -45,4 +57,4 @@ function checkRelease(io) {
   }
 }
 
-module.exports = { checkRelease, checkVersion, isSupported, versionOf };
+module.exports = { checkRelease, checkVersion, isSupported, versionOf, watchModules };

@@ -230,6 +230,11 @@ class Link {
     else if (this.#pieceBytes > 0) this.announce();
   }
 
+  /** True if `flushNow` would end the batch, and no earlier batch waits in this process. */
+  get isPrompt() {
+    return this.#holdCount === 0 && !this.#holdsTick && this.#unsentBytes === 0 && !this.#isEnding;
+  }
+
   /** Lets the child know of the messages so far before this call returns. Call this after a change of rooms. */
   announce() {
     this.#owesPiece = this.#holdCount + this.#changeDepth > 0;

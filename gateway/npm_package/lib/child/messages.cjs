@@ -2,7 +2,7 @@
 // to_child.cjs and from_child.cjs have a function for each message.
 'use strict';
 
-const linkVersion = '5';
+const linkVersion = '6';
 
 const toChild = Object.freeze({
   send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRoom: 6, divert: 7, awaitDrain: 8, clientAck: 9, declare: 10,
@@ -10,7 +10,7 @@ const toChild = Object.freeze({
   requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25, translation: 26,
   operatorResult: 27, nameUser: 28, received: 29, refusal: 30, serveKeys: 31, locateKey: 32, holdKey: 33, releaseKey: 34,
   tellWorker: 35, openGuest: 36, routeSocket: 37, routeInput: 38, keyReport: 39, pipeFlow: 40, responseWritten: 41,
-  spareReaders: 42, dropAcks: 43, withhold: 44,
+  spareReaders: 42, dropAcks: 43, withhold: 44, listenForGaps: 45,
 });
 const fromChild = Object.freeze({
   text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,
@@ -20,7 +20,7 @@ const fromChild = Object.freeze({
 });
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
-const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4 });
+const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4, sent: 5 });
 const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6, lost: 7 });
 const lookupModes = Object.freeze({ spread: 0, claim: 1, make: 2, confirm: 3 });
 const lookupResults = Object.freeze({ held: 0, offered: 1, overLimit: 2, unavailable: 3 });

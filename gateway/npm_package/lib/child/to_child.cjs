@@ -267,6 +267,11 @@ class ToChild {
   spareReaders(timeMs) {
     this.#begin(toChild.spareReaders).number(timeMs);
   }
+
+  /** @type {(isListening: boolean) => void} */
+  listenForGaps(isListening) {
+    this.#begin(toChild.listenForGaps).flag(isListening);
+  }
 }
 
 /** @type {(upgrade: Partial<PassedUpgrade>) => Buffer} returns the packet that goes with a descriptor */

@@ -6,6 +6,7 @@ const { createInterface } = require('node:readline');
 const { setImmediate } = require('node:timers');
 const { adopt } = require('../engine/accepted.cjs');
 const { Commands } = require('../adapter/commands.cjs');
+const { CommandWaits } = require('../child/command_waits.cjs');
 const { Connection } = require('../engine/connection.cjs');
 const { captureContext } = require('../base/context.cjs');
 const { guard } = require('../base/faults.cjs');
@@ -109,6 +110,7 @@ class Child {
   /** @type {Map<number, (answer: any) => void>} */
   #waiting = new Map();
   #plan;
+  #commandWaits;
   #inbox = new Inbox(this);
   /** @type {number | undefined} the number of the `retire` request, once the child has been told to retire */
   #retireNumber;
@@ -145,6 +147,7 @@ class Child {
       ended: (failure) => this.#onLinkEnd(failure),
       firstBacklog: () => process.nextTick(updateListeners),
     });
+    this.#commandWaits = new CommandWaits(addon, upgrades[0], this.link);
     this.pipes = new LinkedPipes(this.link);
     this.upgrades = new Upgrades(addon, upgrades[0], plan.group.folder, plan.serverName, this.pipes);
     classFilterListeners.add(this.#tapAll);
@@ -234,6 +237,12 @@ class Child {
     for (const number of this.#waiting.keys()) setImmediate(() => this.settle(number));
     for (const session of this.sessions.values()) setImmediate(() => guard(session, () => session.onLost('transport error')));
     this.listener.ended(cause, hasRefusedToStart);
+  }
+
+  /** Call this after a command for other nodes. It blocks until the command has left the child; see command_waits.cjs. */
+  sendCommand() {
+    if (this.isRunning && this.isReady) this.#commandWaits.flushAndWait();
+    else this.link.flushNow();
   }
 
   /** True if events and commands can reach the sockets without this process. */
