@@ -57,4 +57,5 @@ def start_api_server(tools):
     server.wait_for("it is ready", lambda: get("127.0.0.1", 6443, "/")[0] and
                     try_tool("kubectl", "get", "--raw", "/readyz").returncode == 0)
     start_daemon(folder, "kube-controller-manager", f"--kubeconfig={folder}/config", "--leader-elect=false", "--secure-port=0",
-                 "--controllers=deployment,replicaset,serviceaccount,endpointslice")
+                 f"--service-account-private-key-file={key}",
+                 "--controllers=deployment,replicaset,statefulset,serviceaccount,serviceaccount-token,endpointslice")

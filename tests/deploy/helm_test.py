@@ -37,6 +37,7 @@ EVERYTHING = {
     "extraVolumes": [{"name": "page", "configMap": {"name": "page"}}],
     "extraVolumeMounts": [{"name": "page", "mountPath": "/srv"}],
 }
+KEPT = {"config": {"app": "backend", "auth_anonymous": True}}  # These values give a release a keeper.
 # Stands in for the definition of the Prometheus operator. It validates nothing.
 SERVICE_MONITORS = {
     "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -87,6 +88,25 @@ class Values(Case):
                 done = try_tool("helm", "template", CHART, "--set", setting)
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(name, done.stderr)
+
+    def test_each_rendering_is_the_same(self):
+        for values in ({}, EVERYTHING, {"config": KEPT["config"] | {"admin_ui_password": "a" * 20}}):
+            first, second = (tool("helm", "template", CHART, "-f", "-", given=values) for _ in range(2))
+            self.assertEqual(first, second)
+
+    def test_the_keeper_is_one_of_the_replicas(self):
+        for setting, counts in (("replicaCount=3", ["2", "1"]), ("replicaCount=1", ["1", "1"]), ("replicaCount=0", ["0", "0"]),
+                                ("autoscaling.enabled=true", ["1"]), ("persistence=null", ["2", "1"])):
+            text = tool("helm", "template", CHART, "--set", f"config.app=backend,config.auth_anonymous=true,{setting}")
+            self.assertEqual(re.findall(r"(?m)^  replicas: (\d+)", text), counts, setting)
+
+    def test_there_is_no_keeper_if_revoked_users_have_another_place(self):
+        for setting in ("config.app=chat,config.auth_anonymous=false", "storeSecret.existingSecret=mine", "config.store_file=/a",
+                        "persistence.enabled=true", "config.cluster_state_dir=/a", "env[0].name=GOSSAMER_STORE",
+                        "extraVolumeMounts[0].mountPath=/var/lib/gossamer"):
+            text = tool("helm", "template", CHART, "--set", "config.app=backend,config.auth_anonymous=true", "--set", setting)
+            self.assertNotRegex(text, "kind: StatefulSet|peers.sh, follow", setting)
+            self.assertIn("replicas: 3", text)
 
     def test_a_release_must_begin_with_a_letter(self):
         self.assertIn("must begin with a letter", try_tool("helm", "template", "1chat", CHART).stderr)
@@ -160,27 +180,54 @@ class Releases(Case):
         return try_tool("kubectl", "-n", self.namespace, "create", "--dry-run=server", "--warnings-as-errors", "-f", "-",
                         given=manifests)
 
+    def secret_data(self, name):
+        """Kubernetes fills a generated Secret a moment after it is made."""
+        return until(lambda: self.read("secret", name).get("data"), lambda: f"the data of {name}")
+
+    def mounted_secret(self):
+        """The cluster's secret that a new pod would get."""
+        volumes = self.read("deployment")["spec"]["template"]["spec"]["volumes"]
+        (source,) = [one["secret"] for one in volumes if one["name"] == "secret"]
+        return base64.b64decode(self.secret_data(source["secretName"])[source["items"][0]["key"]])
+
     def test_the_secret_survives_upgrades_and_a_rollback(self):
         self.deploy("install", {})
-        secret, template = self.read("secret")["data"]["secret"], self.read("deployment")["spec"]["template"]
-        self.assertGreaterEqual(len(base64.b64decode(secret)), 32)
+        secret, template = self.mounted_secret(), self.read("deployment")["spec"]["template"]
+        self.assertGreaterEqual(len(secret), 32)
 
-        self.deploy("upgrade", {"config": {"ping_interval": 10000}})
-        self.assertEqual(self.read("secret")["data"], {"secret": secret})
+        self.deploy("upgrade", {"config": {"ping_interval": 10000}, "clusterSecret": {"key": "renamed"}})
+        self.assertEqual(self.mounted_secret(), secret)
         self.assertIn("ping_interval = 10000\n", self.read("configmap")["data"]["gossamer.toml"])
         self.assertNotEqual(self.read("deployment")["spec"]["template"], template, "a new configuration replaces the pods")
-        self.deploy("upgrade", {"clusterSecret": {"key": "renamed"}})
-        self.assertEqual(self.read("secret")["data"], {"renamed": secret})
 
         self.helm("rollback", "chat", "1")
-        self.assertEqual(self.read("secret")["data"], {"secret": secret})
+        self.assertEqual(self.mounted_secret(), secret)
         self.assertEqual(self.read("deployment")["spec"]["template"], template)
         self.assertNotIn("ping_interval", self.read("configmap")["data"]["gossamer.toml"])
 
         self.helm("uninstall", "chat")
-        self.assertEqual(self.all("deployments,services,secrets,configmaps,poddisruptionbudgets"), [])
+        self.assertEqual(self.all("deployments,services,secrets,serviceaccounts,configmaps,poddisruptionbudgets"), [])
         self.deploy("install", {})
-        self.assertNotEqual(self.read("secret")["data"]["secret"], secret)
+        self.assertNotEqual(self.mounted_secret(), secret)
+
+    def test_the_secret_stays_when_renderings_are_applied(self):
+        seen = set()
+        for interval, flags in ((10000, []), (20000, []), (30000, ["--server-side", "--force-conflicts"])):
+            self.kubectl("apply", *flags, "-f", "-", given=self.deploy("template", {"config": {"ping_interval": interval}}))
+            seen.add(self.mounted_secret())
+        self.assertEqual(len(seen), 1)
+
+    def test_a_release_keeps_the_secret_that_it_has_stored(self):
+        former = self.folder()
+        (former / "Chart.yaml").write_text("{apiVersion: v2, name: gossamer, version: 0.8.0}")
+        (former / "templates").mkdir()
+        (former / "templates/secret.yaml").write_text(
+            "{apiVersion: v1, kind: Secret, metadata: {name: chat-gossamer}, type: Opaque, data: {secret: c3RvcmVk}}")
+        self.helm("install", "chat", former)
+        for source in ({}, {}, {"key": "renamed"}, {"existingSecret": "chat-gossamer"}):
+            self.deploy("upgrade", {"clusterSecret": source})
+            self.assertEqual(self.mounted_secret(), b"stored")
+            self.assertEqual(self.all("serviceaccounts"), [])
 
     def test_an_existing_secret_is_mounted_and_none_is_made(self):
         self.deploy("install", {"clusterSecret": {"existingSecret": "mine", "key": "word"}})
@@ -191,10 +238,10 @@ class Releases(Case):
 
     def test_naming_the_generated_secret_keeps_it(self):
         self.deploy("install", {})
-        data = self.read("secret")["data"]
+        secret = self.mounted_secret()
         for _ in range(2):
-            self.deploy("upgrade", {"clusterSecret": {"existingSecret": "chat-gossamer"}})
-            self.assertEqual(self.read("secret")["data"], data)
+            self.deploy("upgrade", {"clusterSecret": {"existingSecret": "chat-gossamer-generated"}})
+            self.assertEqual(self.mounted_secret(), secret)
 
     def test_a_secret_of_the_user_may_have_the_name_of_the_release(self):
         self.kubectl("create", "secret", "generic", "chat-gossamer", "--from-literal=secret=mine")
@@ -230,7 +277,7 @@ class Releases(Case):
         self.assertEqual(self.replicas(), 2)
 
     def test_restricted_admits_every_object(self):
-        for release, values in (("chat", EVERYTHING), ("a." + "b" * 51, {"ingress": {"enabled": True}})):
+        for release, values in (("chat", EVERYTHING), ("a." + "b" * 51, KEPT | {"ingress": {"enabled": True}})):
             manifests = self.deploy("template", values, release)
             self.assertIn("deployment.apps/", output_of(self.dry_run(manifests)))
         # Helm itself only warns of a violation. This shows that the dry run does refuse one.
@@ -276,7 +323,7 @@ class Releases(Case):
         if "configMap" in volume:
             mode, files = volume["configMap"]["defaultMode"], self.read("configmap", volume["configMap"]["name"])["data"]
         elif "secret" in volume:
-            mode, data = volume["secret"]["defaultMode"], self.read("secret", volume["secret"]["secretName"])["data"]
+            mode, data = volume["secret"]["defaultMode"], self.secret_data(volume["secret"]["secretName"])
             items = volume["secret"].get("items", [{"key": key, "path": key} for key in data])
             files = {item["path"]: base64.b64decode(data[item["key"]]).decode() for item in items}
         else:
@@ -333,6 +380,7 @@ class Releases(Case):
                 node = self.start_pod(pod, address)
                 node.wait_for("it is ready", lambda address=address: self.probe(pod, address, "readiness") == 200)
                 self.assertEqual([self.probe(pod, address, kind) for kind in ("startup", "liveness")], [200, 200])
+                self.assertIn("<html", get(address, 3000, "/")[1], "the chat is public")
                 self.assertIn("<html", get("127.0.0.1", 3000, "/")[1], "kubectl port-forward connects to loopback")
                 printed = node.execute("gossamer", "--print-config").stdout
                 for option, value in options.items():
@@ -363,18 +411,22 @@ class Releases(Case):
             self.assertEqual((folder / "peers.sh").read_text(), (CHART / "files/peers.sh").read_text())
         self.assertEqual([one == templates[0] for one in templates], [True, True, False], "only a change replaces the pods")
         self.helm("rollback", "chat", "1")
-        self.assertEqual([one["metadata"]["name"] for one in self.all("configmaps,secrets")], ["chat-gossamer"] * 2)
+        self.assertEqual([one["metadata"]["name"] for one in self.all("configmaps,secrets")],
+                         ["chat-gossamer", "chat-gossamer-generated"])
 
     def install_backend(self, persistence):
         self.kubectl("create", "secret", "generic", "backend", f"--from-literal=api={API_KEY}")
         values = {"replicaCount": 1, "config": {"app": "backend", "auth_anonymous": True}, "drain": {"delaySeconds": 0},
                   "backendSecret": {"existingSecret": "backend", "keys": {"apiKey": "api"}}, "persistence": persistence}
-        self.assertEqual("Set persistence.enabled" in self.deploy("install", values), not persistence)
+        self.assertEqual("chat-gossamer-keeper-0" in self.deploy("install", values), not persistence)
         return values
 
-    def count_and_revoke(self, name, **security):
+    def keeper(self):
+        return next(pod for pod in self.pods(2) if pod["metadata"]["name"] == "chat-gossamer-keeper-0")
+
+    def count_and_revoke(self, name, template=None, **security):
         """Runs a pod of this name, and returns how many revoked users it knew at its start."""
-        pod = self.read("deployment")["spec"]["template"] | {"metadata": {"name": name}}
+        pod = (template or self.read("deployment")["spec"]["template"]) | {"metadata": {"name": name}}
         pod["spec"]["securityContext"] |= security
         self.assertEqual(self.start_pod(pod, "10.244.6.1", f"10.244.6.1 {self.peers}\n", kind="initContainers").exit_code(), 0)
         node = self.start_pod(pod, "10.244.6.1", f"10.244.6.1 {self.peers}\n")
@@ -386,10 +438,31 @@ class Releases(Case):
         self.assertEqual(node.exit_code(), 0, node.log())
         return count
 
-    def test_revoked_users_last_as_long_as_their_pod(self):
-        self.install_backend(None)  # as after --reuse-values
-        self.assertEqual(self.all("pvc"), [])
-        self.assertEqual([self.count_and_revoke(name) for name in "aab"], [0, 1, 0])
+    def test_by_default_revoked_users_outlast_all_pods(self):
+        dns = self.enterContext(Dns())
+        values = self.install_backend(None) | {"peerWaitSeconds": 3}  # as after --reuse-values
+        self.assertEqual(self.count_and_revoke("first", self.keeper()), 0)
+        self.assertEqual(self.read("pvc", "revoked-users-chat-gossamer-keeper-0")["spec"], {
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, "volumeMode": "Filesystem"})
+        self.deploy("upgrade", values | {"replicaCount": 0})
+        until(lambda: not self.all("pods"), lambda: "no pods")
+        self.deploy("upgrade", values)
+        keeper = self.keeper()
+        (other,) = [pod for pod in self.pods(2) if pod["metadata"]["name"] != keeper["metadata"]["name"]]
+
+        dns.names[self.peers] = ["10.244.6.2", "10.244.6.3"]
+        add_address("10.244.6.2")
+        early = self.start_init(other, "10.244.6.3")
+        self.assertEqual(early.exit_code(), 1, "a pod without the list must not start")
+        self.assertIn("revoked users are unknown", early.log())
+
+        self.assertEqual(self.start_init(keeper, "10.244.6.2").exit_code(), 0)
+        node = self.start_pod(keeper, "10.244.6.2", alone=False)
+        node.wait_for("it is ready", lambda: self.probe(keeper, "10.244.6.2", "readiness") == 200)
+        self.assertEqual(self.start_init(other, "10.244.6.3").exit_code(), 0)
+        node = self.start_pod(other, "10.244.6.3", alone=False)
+        node.wait_for("it has the list", lambda: self.probe(other, "10.244.6.3", "readiness") == 200 and
+                      revoked_users("10.244.6.3:9464") == 1)
 
     def test_the_platform_may_choose_the_user(self):
         values = self.install_backend(None)
@@ -398,11 +471,15 @@ class Releases(Case):
             text = self.deploy("template", values | {"platformUser": choice})
             self.assertEqual(set(re.findall(r"(?:runAsUser|defaultMode): (\d+)", text)), {"65532", str(0o440)})
         self.deploy("upgrade", values | {"platformUser": True})
-        self.pods(2)  # Pod Security has admitted the new pod.
+        until(lambda: sum("runAsUser" not in pod["spec"]["securityContext"] for pod in self.all("pods")) == 2,
+              lambda: "Pod Security admits the new pods")
+        keeper = self.read("pod", "chat-gossamer-keeper-0")
         self.assertNotRegex(self.helm("get", "manifest", "chat"), "runAsUser|runAsGroup|fsGroup")
         user = 1000730000
         for name, group, volume_group in (("openshift", 0, user), ("without-fsgroup", user, 0)):
-            counts = [self.count_and_revoke(name, runAsUser=user, runAsGroup=group, fsGroup=volume_group) for _ in range(2)]
+            self.claims.clear()
+            counts = [self.count_and_revoke(name, keeper, runAsUser=user, runAsGroup=group, fsGroup=volume_group)
+                      for _ in range(2)]
             self.assertEqual(counts, [0, 1], name)
 
     def test_with_persistence_revoked_users_outlast_the_release(self):

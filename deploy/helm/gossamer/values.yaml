@@ -19,17 +19,14 @@ replicaCount: 3
 config:
   web_dir: /usr/share/gossamer/web
   client_dir: /usr/share/gossamer/client
-  cluster_legacy_links: false
   cluster_exit_when_unwell: true
-  cluster_on_gap: reconnect
 
 # For options that are secret, such as GOSSAMER_REDIS and GOSSAMER_ADMIN_UI_PASSWORD: take them from a Secret of yours.
 # Variables win over `config`; those that the chart sets are refused.
 env: []
 envFrom: []
 
-# The secret that the nodes share. Without existingSecret, the chart generates one and keeps it across upgrades.
-# That needs Helm to reach the cluster: with `helm template` or Argo CD, set existingSecret.
+# The secret that the nodes share. Without existingSecret, Kubernetes generates one, which stays across upgrades.
 clusterSecret:
   existingSecret: ""
   key: secret
@@ -50,13 +47,13 @@ backendSecret:
     hookStaticHeaders: ""  # lines of `Name: value` that each hook carries
     apiKey: ""  # turns the HTTP API on
 
-# Where `app: backend` saves revoked users, unless config.cluster_state_dir is set. Off: in an emptyDir, which ends with its pod.
-# On: in one volume that all pods share. A claim that the chart has made stays after `helm uninstall`.
+# Where `app: backend` saves revoked users, if it has no store. Off: in a ReadWriteOnce volume of one pod, the keeper.
+# On: in one volume that all pods share. A claim stays after `helm uninstall`.
 persistence:
   enabled: false
   existingClaim: ""  # empty: the chart makes a claim, with the values below
   storageClass: ""  # empty: the cluster's default
-  accessMode: ReadWriteMany  # ReadWriteOnce works only if all pods are on one machine
+  accessMode: ReadWriteMany  # of the shared volume; ReadWriteOnce works only if all pods are on one machine
   size: 1Gi
 
 # The grace period of a pod is the sum of these, plus 120 s for the handover (or a longer config.cluster_handover_time), plus 15 s,

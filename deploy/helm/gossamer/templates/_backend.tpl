@@ -13,6 +13,19 @@
 {{- if eq (dig "app" "chat" (.Values.config | default dict)) "backend" }}true{{ end -}}
 {{- end }}
 
+{{/*
+The name of the keeper's StatefulSet, or empty if the values give revoked users another place. The keeper is the one node that has a
+volume. Ordinary storage serves one machine at a time, so a Deployment, which starts a pod beside the old one, cannot have any.
+*/}}
+{{- define "gossamer.keeper" -}}
+{{- $isNeeded := and (include "gossamer.isBackend" .) (hasPrefix "emptyDir" (include "gossamer.stateVolume" .)) -}}
+{{- $isNeeded = and $isNeeded (not (or (include "gossamer.storeSecret" .) .Values.config.store_file .Values.config.cluster_state_dir)) -}}
+{{- range .Values.env -}}
+{{- $isNeeded = and $isNeeded (not (has .name (list "GOSSAMER_STORE" "GOSSAMER_STORE_FILE" "GOSSAMER_CLUSTER_STATE_DIR" "STATE_DIRECTORY"))) -}}
+{{- end -}}
+{{- if $isNeeded }}{{ include "gossamer.name" . | trunc 45 | trimSuffix "-" }}-keeper{{ end -}}
+{{- end }}
+
 {{/* How long a stopping node may wait for disconnect hooks, in milliseconds. */}}
 {{- define "gossamer.hookTimeout" -}}
 {{- if include "gossamer.isBackend" . }}{{ .Values.config.hook_timeout | default 5000 | include "gossamer.milliseconds" }}{{ else }}0{{ end -}}

@@ -58,6 +58,27 @@ manifest. Once the autoscaler owns the field, a server-side apply must leave it 
 {{- end -}}
 {{- end }}
 
+{{/*
+The Secret and the key with the cluster's secret, as YAML. Their origin is `user`, `generated`, or `stored` if the release has its
+secret in a Secret of its own name. A new secret would split the cluster during a roll, so that one stays, even if its key is renamed.
+A Secret of the release also stays if existingSecret names it, or Helm would delete it.
+*/}}
+{{- define "gossamer.clusterSecret" -}}
+{{- $name := include "gossamer.name" . -}}
+{{- $generated := print $name "-generated" -}}
+{{- $existing := .Values.clusterSecret.existingSecret -}}
+{{- $key := .Values.clusterSecret.key -}}
+{{- $live := lookup "v1" "Secret" .Release.Namespace $name -}}
+{{- $isOwn := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $live) .Release.Name -}}
+{{- if and $isOwn $live.data (has $existing (list "" $name)) -}}
+{{- dict "origin" "stored" "name" $name "key" $key "value" (get $live.data $key | default (values $live.data | first)) | toYaml -}}
+{{- else if has $existing (list "" $generated) -}}
+{{- dict "origin" "generated" "name" $generated "key" "token" | toYaml -}}
+{{- else -}}
+{{- dict "origin" "user" "name" $existing "key" $key | toYaml -}}
+{{- end -}}
+{{- end }}
+
 {{/* The source of the volume for revoked users. Empty if extraVolumeMounts has that folder. */}}
 {{- define "gossamer.stateVolume" -}}
 {{- $persistence := .Values.persistence | default dict -}}
@@ -74,6 +95,15 @@ persistentVolumeClaim: {claimName: {{ $persistence.existingClaim | default (incl
 {{- else if not $mounted -}}
 emptyDir: {}
 {{- end -}}
+{{- end }}
+
+{{/* The class and size of a claim for revoked users. After --reuse-values, persistence may be absent. */}}
+{{- define "gossamer.claimedStorage" -}}
+{{- $persistence := .Values.persistence | default dict -}}
+resources: {requests: {storage: {{ $persistence.size | default "1Gi" }} } }
+{{- with $persistence.storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
 {{- end }}
 
 {{/* The name of the Secret with the store's URL, or empty. After --reuse-values, storeSecret may be absent. */}}

@@ -12,13 +12,35 @@
 {{- $secretMode := ternary 0440 0444 (not .Values.platformUser) }}
 {{- $variables := list }}
 {{- range .Values.env }}{{ $variables = append $variables .name }}{{ end }}
+{{- $clusterSecret := include "gossamer.clusterSecret" . | fromYaml }}
+{{- $keeper := include "gossamer.keeper" . }}
+{{- $replicas := int .Values.replicaCount }}
+{{- /* The keeper differs from the other pods only in its volume, and in that they wait for it. */}}
+{{- range $isKeeper := ternary (list false) (list false true) (empty $keeper) }}
+{{- with $ }}
+---
 apiVersion: apps/v1
+{{- if $isKeeper }}
+kind: StatefulSet
+metadata:
+  {{- set (include "gossamer.metadata" . | fromYaml) "name" $keeper | toYaml | nindent 2 }}
+spec:
+  replicas: {{ if or $replicas .Values.autoscaling.enabled }}1{{ else }}0{{ end }}
+  serviceName: {{ $name }}-peers
+  podManagementPolicy: Parallel  # Otherwise a rollback would wait for a broken pod.
+  volumeClaimTemplates:
+    - metadata: {name: revoked-users}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- include "gossamer.claimedStorage" . | nindent 8 }}
+{{- else }}
 kind: Deployment
 metadata:
   {{- include "gossamer.metadata" . | nindent 2 }}
 spec:
   {{- if not .Values.autoscaling.enabled }}
-  replicas: {{ int .Values.replicaCount }}
+  {{- /* The keeper counts as a replica, so that cluster_members_min stays a majority. It needs one pod to serve while it restarts. */}}
+  replicas: {{ if and $keeper (gt $replicas 1) }}{{ sub $replicas 1 }}{{ else }}{{ $replicas }}{{ end }}
   {{- else if $kept }}
   replicas: {{ $kept }}
   {{- end }}
@@ -30,13 +52,15 @@ spec:
   minReadySeconds: {{ max .Values.drain.timeSeconds 1 }}
   # A new pod gets 10 minutes to start, and 10 more to receive its copies.
   progressDeadlineSeconds: {{ add $grace 1200 }}
+{{- end }}
+  {{- $role := ternary (dict "app.kubernetes.io/component" "keeper") dict $isKeeper }}
   selector:
     matchLabels:
-      {{- include "gossamer.selector" . | nindent 6 }}
+      {{- merge (include "gossamer.selector" . | fromYaml) $role | toYaml | nindent 6 }}
   template:
     metadata:
       labels:
-        {{- merge (include "gossamer.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+        {{- merge (include "gossamer.labels" . | fromYaml) $role .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         {{- $checksum := dict "checksum/config" (include "gossamer.configChecksum" .) }}
         {{- $defaults := dict "kubectl.kubernetes.io/default-container" "gossamer" }}
@@ -60,7 +84,7 @@ spec:
         - name: peers
           image: {{ include "gossamer.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [/bin/bash, /etc/gossamer/peers.sh, wait, {{ $peers }}, "{{ $peerWait }}"]
+          command: [/bin/bash, /etc/gossamer/peers.sh, {{ if and $keeper (not $isKeeper) }}follow{{ else }}wait{{ end }}, {{ $peers }}, "{{ $peerWait }}"]
           env:
             - {name: GOSSAMER_CLUSTER_LISTEN, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           resources:
@@ -78,7 +102,7 @@ spec:
           # Variables, because gossamer::launched reads no flags. They win over envFrom and the file.
           env:
             - {name: GOSSAMER_CONFIG, value: /etc/gossamer/gossamer.toml}
-            - {name: GOSSAMER_LISTEN, value: "[::]:3000"}
+            - {name: GOSSAMER_LISTEN, value: "[::]:3000"}  # This makes the chat public too.
             - {name: GOSSAMER_OPS_LISTEN, value: "[::]:9464"}
             - {name: GOSSAMER_CLUSTER_LISTEN, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: GOSSAMER_CLUSTER_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -151,10 +175,10 @@ spec:
           {{- end }}
         - name: secret
           secret:
-            secretName: {{ .Values.clusterSecret.existingSecret | default $name | quote }}
+            secretName: {{ quote $clusterSecret.name }}
             defaultMode: {{ $secretMode }}
             items:
-              - {key: {{ .Values.clusterSecret.key | quote }}, path: cluster}
+              - {key: {{ quote $clusterSecret.key }}, path: cluster}
         {{- with $storeSecret }}
         - name: store-secret
           secret:
@@ -175,9 +199,9 @@ spec:
         {{- end }}
         - name: tmp
           emptyDir: {medium: Memory, sizeLimit: 1Mi}
-        {{- with $stateVolume }}
+        {{- if and $stateVolume (not $isKeeper) }}
         - name: revoked-users
-          {{ . }}
+          {{ $stateVolume }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
@@ -199,3 +223,5 @@ spec:
       {{- pick $.Values . | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}
+{{- end }}
+{{- end }}

@@ -9,10 +9,5 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   accessModes: [{{ $persistence.accessMode | default "ReadWriteMany" }}]
-  {{- with $persistence.storageClass }}
-  storageClassName: {{ quote . }}
-  {{- end }}
-  resources:
-    requests:
-      storage: {{ $persistence.size | default "1Gi" }}
+  {{- include "gossamer.claimedStorage" . | nindent 2 }}
 {{- end }}

@@ -1,17 +1,26 @@
-{{- $name := include "gossamer.name" . }}
-{{- $live := lookup "v1" "Secret" .Release.Namespace $name }}
-{{- /* If existingSecret names the generated one, that stays in the release, or Helm would delete it. */}}
-{{- $generated := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $live) .Release.Name }}
-{{- $existing := .Values.clusterSecret.existingSecret }}
-{{- if or (not $existing) (and $generated (eq $existing $name)) }}
-{{- /* A new secret would split the cluster during a roll. The stored one stays, even if its key is renamed. */}}
-{{- $key := .Values.clusterSecret.key }}
-{{- $stored := $live.data | default dict }}
+{{- $source := include "gossamer.clusterSecret" . | fromYaml }}
+{{- if eq $source.origin "generated" }}
+# Kubernetes signs a token for this account, once, and stores it in the Secret. That token is the cluster's secret. So it cannot be
+# guessed, although each rendering of the chart is the same. The account has no role, and no pod runs as it.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- set (include "gossamer.metadata" . | fromYaml) "name" $source.name | toYaml | nindent 2 }}
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- set (include "gossamer.metadata" . | fromYaml) "name" $source.name | toYaml | nindent 2 }}
+  annotations:
+    kubernetes.io/service-account.name: {{ $source.name }}
+type: kubernetes.io/service-account-token
+{{- else if eq $source.origin "stored" }}
 apiVersion: v1
 kind: Secret
 metadata:
   {{- include "gossamer.metadata" . | nindent 2 }}
 type: Opaque
 data:
-  {{ $key | quote }}: {{ get $stored $key | default (values $stored | first) | default (randAlphaNum 48 | b64enc) | quote }}
+  {{ $source.key | quote }}: {{ $source.value | quote }}
 {{- end }}
