@@ -574,6 +574,29 @@ const barsBeside = ({ hasStore }) => async (stage) => {
   }
 };
 
+/** What a node of the release emits while a hook of a new node is pending follows that hook's reply. */
+async function pendingHooksBeside(stage) {
+  const sender = await stage.node(variables());
+  const server = http.createServer(async (call, response) => {
+    const { type, socket, room: requested } = await json(call);
+    const targets = requested ? [requested] : [socket.id, ...socket.rooms];
+    for (const to of targets) await command(sender, 'emit', { to: [to], event: `during ${type}` });
+    await post(sender, 'count', { all: true }); // Each node answers after it has had the events.
+    response.end(JSON.stringify({ events: [{ event: 'snapshot' }] }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  stage.after(() => { server.close(); server.closeAllConnections(); });
+  stage.program = newProgram;
+  const hook_url = `http://127.0.0.1:${server.address().port}/hook`;
+  const home = await stage.node(variables({ hooks: 'connect,join', hook_url, hook_secret: secrets.hook, hook_timeout: 30_000 }));
+  await stage.formed();
+  const client = await connect(stage, home, 'ada');
+  assert.deepEqual(await client.emitWithAck('gossamer:join', 'doc:1'), { ok: true });
+  await command(sender, 'emit', { to: ['doc:1'], event: 'live' });
+  await until(() => client.events.some(([name]) => name === 'live'), 'the live event');
+  assert.deepEqual(client.events.flat(), ['snapshot', 'during connect', 'during connect', 'snapshot', 'during join', 'live']);
+}
+
 await runCases(oldProgram, {
   stop_first: nodeByNode([0, 1, 2], false),
   start_first: nodeByNode([2, 1, 0], true),
@@ -581,6 +604,7 @@ await runCases(oldProgram, {
   idempotency_keys: keysBeside,
   history_of_chat: chatBeside,
   balanced_seed: (stage) => mergeBehindBalancer(stage, newProgram, variables()),
+  pending_hooks: pendingHooksBeside,
   history_turned_on: historyBeside,
   history_and_revocations: stateBeside,
   barred_rooms: barsBeside({ hasStore: false }),
