@@ -40,6 +40,9 @@ async function perform({ id, room, asks, timeout_ms, changedAt }) {
   note('task', { id, answeredAt: now() });
 }
 
+const bannedUsers = new Set();
+// The decision comes later, as one from a database does, so events arrive while a session that has moved waits for it.
+io.use((socket, next) => setImmediate(() => next(bannedUsers.has(socket.handshake.auth.user) ? new Error('banned') : undefined)));
 io.on('connection', (socket) => {
   socket.on('sync', async (ack) => ack(await isSynced()));
   socket.on('task', (task) => changeAndDelegate(socket, task));
@@ -91,6 +94,7 @@ const calls = {
     io.in(to).disconnectSockets();
     return confirm();
   },
+  ban: async ({ user }) => { bannedUsers.add(user); },
   count: async ({ to }) => ({ count: (await io.in(to).allSockets()).size }),
   sockets: async ({ to }) => ({ sockets: (await io.in(to).fetchSockets()).map(({ data }) => data) }),
 };

@@ -114,6 +114,8 @@ const seedsStart = (history) =>
   history.boots.slice(0, 2).forEach((seed) => Object.assign(seed, { startedAt: 8500, readyAt: 9000 }));
 const meetsLoner = logs('n0.1', 'cluster: member n3 at 10.0.0.4:7946 is up', 8900);
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
+const reconnects = (history) => { history.reconnectsAtGaps = true; };
+const closedByBar = logs('n2.1', 'access closed user=ada room=other cause=barred', 21_000);
 const onNode = (history) => { history.isNode = true; };
 const filters = all(onNode, (history) => { history.filtersByRoom = true; });
 const syncs = (time) => all(filters, connection({ askedAt: 9400, from: 9500, sync: { isComplete: true, at: time } }));
@@ -170,6 +172,8 @@ const accepted = {
   'a new session at a node that never gets a removal': [strangersLeave, startsAnew],
   'a new session after its holder has missed the leave of an ended member':
     [fault('cut', ['n0'], ['n1', 'n2']), leavesOther({ user: 'bob' }), crash, endsAllSessions, returns(false, 'n2.1', 21_000)],
+  'a gap that reconnects its client': [reconnects, cut, shortHold, gets(), gap(), isClosed],
+  'a close by a bar that overtakes its leave': [cut, leavesOther(), closedByBar, isClosed],
   'the end of a poll at a paused node': [pause, polls, isClosed],
   'the end of all sessions of a node that has missed the leave of an ended member':
     [cut, leavesOther({ user: 'bob' }), crash, endsAllSessions, isClosed],
@@ -230,6 +234,7 @@ const refused = {
     'events of a foreign room': [outside],
   },
   losses: {
+    'a gap that only tells a client which should reconnect': [reconnects, cut, shortHold, gets(), gap()],
     'a hole among the events that a child has sent before its crash': [onNode, ends(true, 12_005), gets(0, 2)],
     'the loss of an event just after an application that filters has synced the join': [syncs(9900), gets(1, 2)],
     'the loss of an event just after the connect to a Node application': [onNode, connection({ from: 9990 }), gets(1, 2)],
@@ -319,6 +324,7 @@ const refused = {
     'a leave that ends with the hold': [cut, shortHold, command('leave', 6000), lastAfterHealing, gets(2), gap()],
     'a lost disconnect from after the hold': [cut, shortHold, command('disconnect', 9000), lastAfterHealing, gets(2), gap()],
     'a leave that an overflow discards': [cut, flood(20 << 20), command('leave', 6000), gets(2), gap({ cause: 'overflow' })],
+    'a room that an old token gives back': [command('leave', 1050, { answer: complete })],
     'a join that overrides a leave': [cut, outside, command('join', 6000), command('leave', 9000, elsewhere), lastAfterHealing],
   },
   closedBystanders: {
@@ -328,6 +334,8 @@ const refused = {
       [silentSender, leavesOther({ user: 'bob' }), moves, isClosed],
     'the end of a moved session that has had its leave':
       [silentSender, leavesOther({ ...at(3000), answer: complete }), moves, isClosed],
+    'the end of a session at a gap that should only be told': [cut, shortHold, gap(), isClosed],
+    'a close by a bar without a fault': [leavesOther({ answer: complete }), closedByBar, isClosed],
     'the end of a poll long after a pause': [pause, longAgo, polls, isClosed],
     'the end of all sessions for an ended member without a removal': [cut, crash, endsAllSessions, isClosed],
     'the end of all sessions for the leave of a living member': [cut, leavesOther({ user: 'bob' }), endsAllSessions, isClosed],

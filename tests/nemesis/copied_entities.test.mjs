@@ -70,6 +70,10 @@ declareCases(flawless, {
   'a counted loss among several cuts': [tangle, keeps('old'), counts(1)],
   'an unknown outcome that was applied': [crash, fails('outcome_unknown')],
   'a refusal in a pause': [pause, fails('entity_unavailable'), noTimer],
+  'no answer from a node that closes its clients at a gap': [
+    cut, fails('no_answer'), changes(2, { boot: 'n2.1', answeredAt: 21_000 }),
+    logs('n2.1', 'cluster: gap (partition): messages from n0 for clients may be lost', 20_900),
+  ],
   'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { boot: 'n0.1' })],
 }, {
   lostChanges: {

@@ -21,6 +21,7 @@ import { select } from '../lib/select.mjs';
 import { patience_ms } from '../lib/wait.mjs';
 import { judge } from './checker/checker.mjs';
 import { frequentExcuses, raisedShares } from './checker/shares.mjs';
+import { accessPlans } from './lib/access_plans.mjs';
 import { affinityPlans, runAffinitySeed } from './lib/affinity_plans.mjs';
 import { AffinityTrial } from './lib/affinity_trial.mjs';
 import { copiesPlans } from './lib/copies_plans.mjs';
@@ -61,7 +62,7 @@ if (filtersByRoom && !values.node) {
 const hasCopies = !isNode && !store && !values['no-copies'];
 const specialPlans = (hasAffinity && affinityPlans) || (isNode ? nodePlans : storePlans[store]);
 const plans = specialPlans ? { ...specialPlans } : {
-  ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
+  ...scripted, ...recoveryPlans, ...accessPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
   ...hasLogs && hasCopies && durabilityPlans,
 };
 const runSpecialSeed = hasAffinity ? runAffinitySeed : store && runStoreSeed;

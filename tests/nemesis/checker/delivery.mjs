@@ -161,6 +161,12 @@ export function* closedBystanders(timeline) {
       yield unless({
         pausedPoll: session.transport === 'polling' && timeline.wasPaused(timeline.boot(boot), to),
         lostRemoval: timeline.hasLostRemoval(timeline.boot(boot), to, to),
+        gap: timeline.reconnectsAtGaps && timeline.gaps.some((gap) => gap.boot === boot && Math.abs(to - gap.at) < timeline.grace_ms),
+        // A bar can reach a node through a third one while a fault holds the leave. It then closes the client that is in the room.
+        barred: timeline.commandsFor(session).some((command) => timeline.bars(command) && command.sentAt < to &&
+          timeline.mayBeHeld(command, session, to)) &&
+          timeline.logged('backend', / closed user=.* cause=barred/, to - timeline.grace_ms, to)
+            .some(({ text }) => text.includes(`user=${session.user} `)),
         ...to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to),
       }, `${session.user} lost its connection to ${boot} at ${seconds(to)}: ${reason}`);
     }

@@ -142,6 +142,9 @@ export function* failedCalls(timeline) {
     yield unless({
       ...timeline.unready(call),
       paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
+      // The documents' server has no handler for gaps, so a gap closes its editors' connections.
+      gap: error === 'no_answer' && timeline.faults.some(({ from }) => from < answeredAt) &&
+        timeline.logged(app, /gap \(\w+\): .* for clients/, sentAt - timeline.grace_ms, answeredAt).some((line) => line.boot === boot),
       ...['entity_unavailable', 'outcome_unknown'].includes(error) && {
         ...mayBeStalled(timeline, app, sentAt, answeredAt),
         crash: timeline.crashed(app, sentAt, answeredAt).length > 0,

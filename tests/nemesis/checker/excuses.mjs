@@ -8,7 +8,7 @@ export const excusesOfRules = {
   uncountedMembers: ['connectionEnded', 'askerEnded', 'cutOff', 'silentMember'],
   ignoredRemovals: ['onItsWay', 'senderDied', 'gap'],
   falseGaps: ['holdEnded', 'overflow', 'strangers', 'blindMove', 'lateMove', 'filteredJoin', 'handover', 'endedHolding'],
-  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval', 'lostRemoval'],
+  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval', 'lostRemoval', 'gap', 'barred'],
   failedRecoveries: [
     'removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway', 'unknownRemoval', 'lostRemoval',
   ],
@@ -16,7 +16,7 @@ export const excusesOfRules = {
   staleReads: ['split', 'lostCall', 'sideEnded'],
   destroyedEntities: ['split', 'ownerEnded', 'inTransit'],
   uncountedCalls: ['severalFaults'],
-  failedCalls: ['starting', 'ending', 'paused', 'crash', 'beforeRelay', 'partition', 'belowQuorum'],
+  failedCalls: ['starting', 'ending', 'paused', 'gap', 'crash', 'beforeRelay', 'partition', 'belowQuorum'],
   lostChanges: ['rivalBranch', 'sideWithoutCopy', 'sideEnded', 'tangledFork', 'doubleCrash'],
   miscountedChanges: ['unanswered', 'severalFaults', 'doubleCrash'],
   wrongDifferences: ['split'],

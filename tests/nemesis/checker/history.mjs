@@ -23,6 +23,8 @@ export function emptyHistory(slowness = 1) {
     hasAffinity: false,
     /** These applications store their games, and have the rule `load`. */
     storesGames: false,
+    /** The nodes have backend mode's default for `cluster_on_gap`, so a notice alone does not do for a client that lacks events. */
+    reconnectsAtGaps: false,
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
@@ -41,7 +43,7 @@ export function emptyHistory(slowness = 1) {
     sessions: [], // { user, transport, isQuiet, startsAnew, rooms, received, reports, notices, connections }
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     // A join's `appliedAt` is when a Node application has seen its socket enter the room.
-    commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer, appliedAt }
+    commands: [], // { op, user, room, bar, boot, sender, sentAt, answeredAt, answer, appliedAt }
     // A task's `change` is a join or leave, and has returned at `changedAt`. Then `boot` has emitted to the room. The session's
     // `reports` has { id, at } for each such event. A task that `asks` for acks gets `settledAt`, `answerCount` and `error`.
     tasks: [], // { id, change, room, asks, sessionIndex, connectionIndex, changedAt, boot, sentAt, answeredAt }

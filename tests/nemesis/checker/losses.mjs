@@ -11,7 +11,8 @@ export function mayBeMissed(timeline, session, event, skippedAt) {
   return {
     ...isLast && timeline.mayHaveDiedWith(event, session),
     // The log and the notice reach the test on different ways, so either may come first.
-    told: gaps.some((gap) => session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms))),
+    told: !timeline.reconnectsAtGaps &&
+      gaps.some((gap) => session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms))),
     sessionEnded: (isLast && end < timeline.roundAt(event.sentAt).flushedAt && timeline.mayBeOnItsWay(event, session, end)) ||
       gaps.some((gap) => end < gap.at + grace_ms) ||
       (end < skippedAt + grace_ms && end < timeline.dueAt(event.sentAt) + grace_ms &&

@@ -267,7 +267,11 @@ export class Timeline {
       .some((line) => line.boot === boot.id && this.commands.some((command) => isLost(command, line)));
   }
 
+  /** Whether the command also bars the token with which its user starts a later session. */
+  bars({ op, bar = true }) { return op === 'leave' && bar && !this.isNode; }
+
   commandsFor({ user, connections }) {
-    return this.commands.filter((command) => command.user === user && command.sentAt > connections[0].askedAt);
+    return this.commands
+      .filter((command) => command.user === user && (command.sentAt > connections[0].askedAt || this.bars(command)));
   }
 }

@@ -87,7 +87,7 @@ int main() {
   gossamer::launched(options, address);
   options.lanes = 2;
   gossamer::server io(options);
-  const auto ledgers = io.entities<ledger>("ledger", {.copies = 2, .needs_quorum = true});
+  const auto ledgers = io.entities<ledger>("ledger", {.needs_quorum = true});
   const char* const job =
       std::getenv("JOB");  // NOLINT(concurrency-mt-unsafe): nothing sets variables
   if (job == nullptr || job != std::string_view("worker")) {

@@ -26,12 +26,14 @@ function twoCpus() {
   return [0, 1].map((i) => allowed[(process.pid + i) % allowed.length]).join(',');
 }
 
-function commandOf(app, port, { hasRecovery, hasLogs }) {
+function commandOf(app, port, { hasRecovery, hasLogs, reconnectsAtGaps, hookUrl }) {
   if (app !== 'backend') return ['taskset', '--cpu-list', twoCpus(), process.env.DOCUMENTS_BIN];
   return [
     process.env.GOSSAMER_PROGRAM, '--app=backend', '--host=127.0.0.1', `--port=${port}`, '--lanes=2',
     ...hasRecovery ? ['--connection-state-recovery', '--connection-state-recovery-bytes-max=524288'] : [],
     ...hasLogs ? ['--history-rooms=log:*', '--join-rooms=log:*', `--history-size=${entriesMax}`] : [],
+    ...reconnectsAtGaps ? [] : ['--cluster-on-gap=notify'],
+    ...hookUrl ? ['--hooks=connect', `--hook-url=${hookUrl}`, `--hook-secret=whsec_${btoa(secret)}`] : [],
     '--presence-rooms=team:*', '--presence-linger=500', `--ping-timeout=${pingTimeout_ms}`,
   ];
 }
@@ -125,11 +127,12 @@ class Program extends Node {
     const env = {
       ...environmentOf(this, { history, folder }, addressOf),
       PORT: this.port,
+      XDG_STATE_HOME: path.join(folder, `state-${layout[boot.slot]}`),
       GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
       ...app === 'store' && !database && { DATABASE: path.join(folder, 'documents.sqlite') },
       ...database && { GOSSAMER_STORE: database.urlOf(boot.slot) },
-      ...app === 'copied' && { COPIES: 2 },
+      ...app === 'memory' && !database && { COPIES: 1 },
       ...app === 'copied' && history.quorum > 0 && { QUORUM: 1, GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
     const onLine = (line) => {

@@ -38,11 +38,11 @@ export class Caller {
     return this.call('emit', { to: [room], event: 'numbered', args: [event.id] }, event);
   }
 
-  /** `op` is join, leave or disconnect. The last one takes no room. */
-  command(op, user, room) {
-    const command = { op, user, room };
+  /** `op` is join, leave or disconnect. The last one takes no room. A leave with `bar` false spares the user's tokens. */
+  command(op, user, room, { bar } = {}) {
+    const command = { op, user, room, bar };
     this.history.commands.push(command);
-    return this.call(op, { to: [`user:${user}`], rooms: room && [room] }, command);
+    return this.call(op, { to: [`user:${user}`], rooms: room && [room], bar }, command);
   }
 
   /** `op` is count or sockets. */

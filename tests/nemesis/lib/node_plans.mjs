@@ -1,6 +1,7 @@
 // The plans for Node applications: their own, and all others that need neither entities nor room history.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { bannedInRoll } from './access_plans.mjs';
 import { seeds } from './boot.mjs';
 import { assertNoGap, assertNoNewSession, move, recoveryPlans, roll } from './recovery_plans.mjs';
 import { scripted } from './scripted.mjs';
@@ -49,6 +50,7 @@ export const nodePlans = {
     assertAllKindsOfTasks(trial);
   },
 
+  banned_in_roll: bannedInRoll,
   child_dies: (trial) => crashes(trial, 'child'),
   application_dies: (trial) => crashes(trial, 'application'),
   ...Object.fromEntries(Object.entries(scripted).filter(([name]) => !needEntities.includes(name))),

@@ -11,6 +11,8 @@ const publisherOf = (trial, slot) => trial.workload.callers.get(trial.boot(slot)
 const goAway = (clients) => Promise.all(clients.map((client) => client.goAway()));
 const returnTo = (trial, clients, slot) => Promise.all(clients.map((client) => client.returnTo(trial.boot(slot))));
 export const assertNoGap = ({ history }) => assert.deepEqual(history.gaps, []);
+/** The options of the plans in which sessions outlast a gap. */
+const notifying = { notifiesOfGaps: true };
 const told = (clients) => waitFor(() => clients.every(({ session }) => session.notices.length > 0), 'the notices of the gap');
 
 export function assertNoNewSession({ history }) {
@@ -76,7 +78,7 @@ const rolls = {
   /** n2 holds events for n0 and n1, and stops. It has never met n4, to which the sessions of n0 have moved meanwhile. */
   async holder_stops_after_move(trial) {
     const [near, far] = [seeds, ['n2', 'n3']];
-    await trial.begin(firstSlots);
+    await trial.begin(firstSlots, notifying);
     await trial.round(async () => {
       const clients = trial.workload.travellers('n0');
       await trial.disturb('cut', far, [...near, 'n4'], async () => {
@@ -104,7 +106,7 @@ const rolls = {
   },
 
   async gap_before_roll(trial) {
-    await trial.begin(three, { hold_ms: 3000 });
+    await trial.begin(three, { hold_ms: 3000, ...notifying });
     await trial.round(async () => {
       const [absent, ...present] = trial.workload.travellers('n2');
       await absent.goAway();
@@ -176,7 +178,7 @@ const silences = {
 
   // One of the two nodes of each move has had events of n3 that the other has not.
   async uneven_silence(trial, kind) {
-    await trial.begin(firstSlots);
+    await trial.begin(firstSlots, notifying);
     let behind;
     await trial.round(() => trial.disturb(kind, ['n3'], ['n0'], async () => {
       const ahead = trial.workload.travellers('n1');
@@ -208,7 +210,7 @@ const silences = {
     assertNoGap(trial);
   },
 
-  // The removal reaches n1 before the session does, and n0 after it has gone.
+  // The removal reaches n1 before the session does, and n0 after it has gone. A bar would reach n0 earlier, through n1.
   async missed_removal(trial, kind) {
     await trial.begin(three);
     let session;
@@ -218,7 +220,7 @@ const silences = {
       await trial.workload.connected();
       ({ session } = client);
       await trial.disturb(kind, ['n2'], ['n0'], async () => {
-        await publisherOf(trial, 'n2').command('leave', client.user, rooms.secret);
+        await publisherOf(trial, 'n2').command('leave', client.user, rooms.secret, { bar: false });
         await trial.disturb(kind, ['n2'], ['n1'], async () => {
           await goAway([client]);
           assert.deepEqual(await returnTo(trial, [client], 'n1'), [false]);

@@ -301,7 +301,9 @@ export class Trial {
   /** Starts a new cluster, and measures what its nodes use without clients. */
   async begin(slots = firstSlots, options = {}) {
     const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts, quorum = 0 } = options;
-    Object.assign(this.history, { hold_ms, hasRecovery, quorum });
+    // A Node application listens for gaps, and so keeps its clients.
+    const reconnectsAtGaps = !this.history.isNode && !options.notifiesOfGaps;
+    Object.assign(this.history, { hold_ms, hasRecovery, quorum, reconnectsAtGaps, hookUrl: options.hookUrl });
     this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
