@@ -41,8 +41,8 @@ class Started(Case):
     def start(self, *arguments, folder='.', port=3000, **variables):
         """Starts the program in a working folder, with a home and a runtime folder that only this test has."""
         (self.folder / folder).mkdir(exist_ok=True)
-        own = {'HOME': str(self.folder / 'home'), 'XDG_STATE_HOME': '', 'XDG_RUNTIME_DIR': str(self.folder), 'GOSSAMER_PORT': str(port)}
-        return Node(arguments, own | variables, self.folder / folder, port)
+        own = {'HOME': str(self.folder / 'home'), 'XDG_STATE_HOME': '', 'XDG_RUNTIME_DIR': str(self.folder)}
+        return Node(arguments, own | {'GOSSAMER_PORT': str(port)} | variables, self.folder / folder, port)
 
 
 class Chat(Started):
@@ -58,7 +58,8 @@ class Chat(Started):
                                    ((*cluster, '--', '--host=::'), True), (('--app=backend', '--auth-anonymous'), True),
                                    ((*cluster, '--', '--app=backend', '--auth-anonymous'), True)):
             with self.subTest(arguments), self.start(*arguments):
-                self.assertEqual([get(3000, POLLING, host)[0] for host in ('127.0.0.1', '127.0.0.2')], [200, 200 if is_open else 0])
+                statuses = [get(3000, POLLING, host)[0] for host in ('127.0.0.1', '127.0.0.2')]
+                self.assertEqual(statuses, [200, 200 if is_open else 0])
 
     def test_admits_only_its_own_pages(self):
         with self.start('cluster', '--nodes=1', '--node-ports=3001') as server:
@@ -89,7 +90,8 @@ class Chat(Started):
 
 class Bans(Started):
     def backend(self, *arguments, secret='a', **options):
-        return self.start(*arguments, GOSSAMER_APP='backend', GOSSAMER_AUTH_SECRET=secret * 32, GOSSAMER_API_KEY=API_KEY, **options)
+        keys = {'GOSSAMER_AUTH_SECRET': secret * 32, 'GOSSAMER_API_KEY': API_KEY}
+        return self.start(*arguments, GOSSAMER_APP='backend', **keys, **options)
 
     def ban(self, *arguments, **options):
         with self.backend(*arguments, **options) as server:

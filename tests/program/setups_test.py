@@ -106,7 +106,7 @@ class Nodes(Case):
         self.assertEqual(twin.stop(), 0)
 
     def test_one_forgets_a_removed_secret_in_all_its_spellings(self):
-        old, new = self.file('old', '\ufeff' + SECRET), self.file('new', SECRET.upper())
+        old, new = self.file('old', f'{SECRET}\n{SECRET}'), self.file('new', SECRET.upper())
         with Running('--port=0', '--ops-listen=', '--cluster-listen=127.0.0.15', f'--cluster-secret-file={old}',
                      f'--cluster-control-dir={self.folder}'):
             steps = (('install', new), ('use', new), ('remove', old))
