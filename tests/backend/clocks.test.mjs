@@ -151,11 +151,11 @@ const longLived = (sub, days) => ({ ...member(-3, sub), exp: now() - 3 + days * 
  */
 async function restarter(stage, options) {
   const port = await freePorts(1);
-  const env = { ...variables({ lanes: 1, port, cluster_listen: '', cluster_join: '', ...options }), XDG_STATE_HOME: stage.folder };
+  const env = variables({ lanes: 1, port, cluster_listen: '', cluster_join: '', ...options });
   let node;
   return async (days) => {
     await node?.stop();
-    node = await stage.node({ ...env, PORT: port, ...shiftedClock(days * day) });
+    node = await stage.node({ ...env, PORT: port, XDG_STATE_HOME: stage.folder, ...shiftedClock(days * day) });
     return Object.assign(node, { port, url: `http://127.0.0.1:${port}` });
   };
 }

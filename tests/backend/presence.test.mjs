@@ -153,7 +153,7 @@ scene('a client does not recover access that was removed', async (stage) => {
   for (const [recovers, what, later, command] of [
     [true, 'nothing has changed', claims],
     [true, 'more rooms', { ...claims, rooms: [room, 'more'] }],
-    [true, "another user's leave", claims, ['leave', { to: ['user:2'], rooms: [room] }]],
+    [true, "another user's leave", claims, ['leave', { to: ['user:3'], rooms: [room] }]],
     [true, 'excepted', claims, ['disconnect', { all: true, except: to }]],
     [false, 'another user', { ...claims, sub: '2' }],
     [false, 'without the room', { ...claims, rooms: [] }],

@@ -190,7 +190,7 @@ sharedScene('two nodes', (stage) => stage.nodesOf(2, features), {
   async 'a batch that moves a user to and fro leaves the socket connected, and bars the room that it has left'(stage, nodes) {
     const claims = member({ rooms: ['hall', 'vault'] });
     const client = await stage.connect(nodes[1], claims);
-    const move = (from, to) => [{ op: 'leave', ...barOf(claims, { rooms: [from] }) }, { op: 'join', ...barOf(claims, { rooms: [to] }) }];
+    const move = (from, to) => [barOf(claims, { op: 'leave', rooms: [from] }), barOf(claims, { op: 'join', rooms: [to] })];
     const commands = Array.from({ length: 20 }, () => [...move('hall', 'vault'), ...move('vault', 'hall')]).flat();
     await apply(nodes[0], 'batch', { commands });
     await assertRoomsAtAll(stage, nodes, claims, ['hall']);
@@ -294,7 +294,8 @@ sharedScene('two nodes', (stage) => stage.nodesOf(2, features), {
       ...[-1, 3600, Date.now(), `${valid.until}`, true].map((end) => ({ until: end })),
     ];
     assert.ok(schemaAt(`${operation('batch')}/requestBody`)({ commands: [valid] }));
-    for (const [op, fields] of [...wrongFields.map((one) => ['leave', one]), ['join', {}], ['join', { until: undefined, bar: false }]]) {
+    const wrongJoins = [['join', {}], ['join', { until: undefined, bar: false }]];
+    for (const [op, fields] of [...wrongFields.map((one) => ['leave', one]), ...wrongJoins]) {
       const command = barOf(claims, { ...anHour(), ...fields });
       for (const [route, body] of [[op, command], ['batch', { commands: [valid, { op, ...command }] }]]) {
         const text = JSON.stringify(body);
