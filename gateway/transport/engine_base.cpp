@@ -69,11 +69,13 @@ lane* engine_base::lane_of(const session_id& id) {
 bool engine_base::screen(lane& current_lane, http::request& head,
                          const engineio::request& parameters) {
   bool is_of_foreign_page = true;
-  (void)call_user(current_lane, "cors", [&] {
-    is_of_foreign_page = is_foreign(head, parameters, options_.trusted_pages);
-  });
-  if (is_of_foreign_page && withhold_credentials(head, parameters) &&
-      log_limiter_.allows("foreign", current_lane.now())) {
+  bool has_lost_credentials = false;
+  const auto judge = [&](const std::optional<http::cors_rules>& cors) {
+    is_of_foreign_page = is_foreign(head, parameters, cors);
+    has_lost_credentials = is_of_foreign_page && withhold_credentials(head, parameters, cors);
+  };
+  if (!call_user(current_lane, "cors", [&] { judge(options_.trusted_pages); })) judge(std::nullopt);
+  if (has_lost_credentials && log_limiter_.allows("foreign", current_lane.now())) {
     options_.log.warn(
         "cookies are withheld from a page of another origin, {:.200}; if it is yours, name it in "
         "cors_origins (in C++, in options::cors), and do not use JSONP",

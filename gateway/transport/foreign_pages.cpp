@@ -4,6 +4,21 @@
 #include "runtime/base/origin.hpp"
 
 namespace gossamer::transport {
+namespace {
+
+// A foreign page can read the answer to such a poll only if it has sent none of the browser's
+// credentials. So an `Authorization` that it can make use of is its own.
+bool is_public_poll(const http::request& head, const engineio::request& parameters,
+                    const std::optional<http::cors_rules>& cors) {
+  const auto origin = head.header("origin");
+  if (parameters.upgrade() || parameters.jsonp || !origin || !cors) return false;
+  const auto decision = cors->decide(head.method, head.headers);
+  const auto allowed_origin = decision.headers.find("Access-Control-Allow-Origin");
+  return allowed_origin == "*" ||
+         (allowed_origin == origin && !decision.headers.has("Access-Control-Allow-Credentials"));
+}
+
+}  // namespace
 
 bool is_foreign(const http::request& head, const engineio::request& parameters,
                 const std::optional<http::cors_rules>& cors) {
@@ -20,14 +35,12 @@ bool is_foreign(const http::request& head, const engineio::request& parameters,
          !(cors && cors->trusts(*origin));
 }
 
-bool withhold_credentials(http::request& head, const engineio::request& parameters) {
+bool withhold_credentials(http::request& head, const engineio::request& parameters,
+                          const std::optional<http::cors_rules>& cors) {
   const std::size_t size = head.headers.text().size();
   head.headers.remove("cookie");
-  // A page can read the answer to a poll only as CORS allows, and so only if the page has set this
-  // field itself.
-  const bool is_guarded_by_cors =
-      !parameters.upgrade() && !parameters.jsonp && head.headers.has("origin");
-  if (!is_guarded_by_cors) head.headers.remove("authorization");
+  if (head.headers.has("authorization") && !is_public_poll(head, parameters, cors))
+    head.headers.remove("authorization");
   return head.headers.text().size() != size;
 }
 

@@ -19,6 +19,7 @@ namespace gossamer::transport {
 
 /// Removes from a foreign page's request the credentials that the browser may have added by itself.
 /// Returns true if it had any.
-[[nodiscard]] bool withhold_credentials(http::request& head, const engineio::request& parameters);
+[[nodiscard]] bool withhold_credentials(http::request& head, const engineio::request& parameters,
+                                        const std::optional<http::cors_rules>& cors);
 
 }  // namespace gossamer::transport

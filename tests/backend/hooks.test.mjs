@@ -120,6 +120,16 @@ scene('the hook alone can admit, and gets no cookie from a foreign page', async 
   assert.equal(await stage.attempt(node, {}), 'token_expired');
 });
 
+scene('a page of any origin may send its own Authorization in a poll, if all origins are allowed', async (stage) => {
+  const backend = await stage.backend('connect', () => ({ sub: '7' }));
+  const node = await stage.start({ ...backend.options, hook_headers: 'cookie,authorization', cors_origins: '*' });
+  const extraHeaders = { cookie: 'session=1', authorization: 'Bearer x', origin: 'https://other.example' };
+  for (const [transport, expected] of [['polling', { authorization: 'Bearer x' }], ['websocket', {}]]) {
+    assert.equal(await stage.attempt(node, { token: await sign({ sub: '7' }) }, { extraHeaders, transports: [transport] }), true);
+    assert.deepEqual(backend.calls.at(-1).headers, expected, transport);
+  }
+});
+
 scene('the hook gets no cookie from a script of another page', async (stage) => {
   const backend = await stage.backend('connect', () => refusal);
   const node = await stage.start({

@@ -53,7 +53,7 @@ scene('the socket id of a 2.x client is its session id, and is not logged', asyn
   const old = oldReleases[0].io(node.url, options);
   stage.after(() => old.close());
   const [[{ sid }]] = await Promise.all([event(old.io.engine, 'handshake'), event(old, 'error')]);
-  await until(() => /cookies withheld.*access connect_refused/s.test(node.log), 'the lines about the client');
+  await until(() => /cookies are withheld.*access connect_refused/s.test(node.log), 'the lines about the client');
   old.close();
   await assertNotLogged(stage, [sid]);
 });

@@ -64,7 +64,7 @@ export const lateCommands = inScene(async (stage, network) => {
 
   const say = (room, text) => api(a, 'emit', { to: [room], event: 'news', args: [text] });
   await say('team', 'before');
-  await callWithout([c], a, 'leave', { to: ['user:removed'], rooms: ['team'] });
+  await callWithout([c], a, 'leave', { to: ['user:removed'], rooms: ['team'], bar: false });
   await callWithout([c], a, 'disconnect', { to: ['user:banned'] });
   await callWithout([c], a, 'join', { to: ['user:stays', 'user:revoked'], rooms: ['vault'] });
   await callWithout([c], a, 'revoke', { user: 'absent' });
@@ -76,7 +76,7 @@ export const lateCommands = inScene(async (stage, network) => {
 
   // Nodes compare the times of commands only as exactly as a heartbeat travels.
   await sleep(500 * slowness);
-  await callWithout([a, b], c, 'leave', { to: ['user:revoked'], rooms: ['vault'] });
+  await callWithout([a, b], c, 'leave', { to: ['user:revoked'], rooms: ['vault'], bar: false });
   const newer = await stage.connect(c, { sub: 'banned', rooms: ['team'] });
   network.heal();
 
@@ -218,9 +218,9 @@ export const gapReconnects = inScene(async (stage, network) => {
   assert.equal(await comeBack(b, client), false);
 });
 
-/** Connects a client for each kind of removal. Returns them, and the batch that removes them. */
+/** Connects a client for each kind of removal. Returns them, and the batch that removes them. A bar could overtake its leave. */
 async function connectTargets(stage, node, prefix) {
-  const removals = [{ op: 'leave', rooms: ['team'] }, { op: 'disconnect' }, { op: 'disconnect', reconnect: true }];
+  const removals = [{ op: 'leave', rooms: ['team'], bar: false }, { op: 'disconnect' }, { op: 'disconnect', reconnect: true }];
   const clients = await Promise.all(removals.map((_, i) => stage.connect(node, { sub: `${prefix}${i}`, rooms: ['team'] })));
   return { clients, batch: { commands: removals.map((removal, i) => ({ ...removal, to: [`user:${prefix}${i}`] })) } };
 }
@@ -289,7 +289,7 @@ export const sourceOfRemovalsRestarts = inScene(async (stage, network) => {
 
 /** Node c serves before it reaches its seeds, of which b never exists. */
 export const removalsBeforeSeeds = inScene(async (stage, network) => {
-  const [a] = await start(stage, ['a']);
+  const [a] = await start(stage, ['a'], { cluster_on_gap: 'notify' });
   const [banned, stays] = await Promise.all(['banned', 'stays'].map((sub) => stage.connect(a, { sub })));
   network.cut({ host: hosts.c }, [a]);
   const c = await launch(stage, 'c', ['a', 'b'], { cluster_join_time: 100 });
