@@ -3,9 +3,6 @@
 #include "actors/sending/lane_holds.hpp"
 
 #include "actors/recovery/recovery.hpp"
-#include "actors/sending/emit.hpp"
-#include "actors/sending/socket_commands.hpp"
-#include "gossamer/detail/held_events.hpp"
 #include "runtime/base/time.hpp"
 
 #include <algorithm>
@@ -118,13 +115,27 @@ void cover_new_rooms(socket_hold& hold, const std::vector<std::string>& names) {
   }
 }
 
-task<> await_confirmation(socket_ref socket_handle, std::vector<std::string> names) {
-  if (names.empty()) co_return;
-  auto confirming = wait_until_joined(socket_handle, std::move(names));
-  co_await confirming;
-}
-
 }  // namespace
+
+std::vector<std::string> begin_hold(socket_core& socket, const std::vector<std::string>& names,
+                                    byte_reserver reserve) {
+  drop_hold(socket);
+  auto& holds = holds_beside(socket);
+  if (holds == nullptr) holds = std::make_shared<lane_holds>();
+  socket_hold& hold =
+      holds->by_socket.emplace(&socket, socket_hold{socket, std::move(reserve)}).first->second;
+  ++socket.nsp.hold_count;
+  if (socket.state == socket_state::connecting && !socket.recovered) {
+    cover_room(hold, {});
+    cover_room(hold, socket.nsp.rooms().find_or_create(id_of(socket.ref())));
+  }
+  cover_new_rooms(hold, names);
+  std::vector<std::string> covered_rooms;
+  for (const auto& room : hold.rooms) {
+    if (room) covered_rooms.emplace_back(room->name());
+  }
+  return covered_rooms;
+}
 
 void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark) {
@@ -159,21 +170,20 @@ void hold_broadcast(const selection_job& job, lane_index current_lane,
   }
 }
 
-void send_held_events(socket_core& socket) {
+std::vector<socketio::frame_set> take_held_events(const socket_core& socket) {
   socket_hold* const hold = hold_of(&socket);
-  if (hold == nullptr || hold->events.empty()) return;
+  if (hold == nullptr || hold->events.empty()) return {};
   std::unordered_set<std::string> socket_rooms;
   for (auto& name : rooms_of(socket.ref())) socket_rooms.insert(std::move(name));
-  // The events leave the hold first, because a handler of outgoing events may end the socket.
-  std::vector<held_broadcast_ptr> due_events;
-  for (auto& event : std::exchange(hold->events, {}))
-    (event->selects(socket_rooms) ? due_events : hold->events).push_back(std::move(event));
-  for (const auto& event : due_events) {
-    if (socket.state != socket_state::connected) return;
-    lane_event outgoing(socket.nsp.server().recovering, socket.nsp, socket.home_lane, event->frames,
-                        0);
-    (void)send_now(socket, outgoing, /*is_volatile=*/false);
+  std::vector<socketio::frame_set> due_events;
+  for (auto& event : std::exchange(hold->events, {})) {
+    if (event->selects(socket_rooms)) {
+      due_events.push_back(event->frames);
+    } else {
+      hold->events.push_back(std::move(event));
+    }
   }
+  return due_events;
 }
 
 void drop_hold(socket_core& socket) {
@@ -201,30 +211,7 @@ std::optional<std::uint64_t> held_since(const socket_core& socket, std::string_v
   return hold->began_us;
 }
 
-// -- the functions of <gossamer/detail/held_events.hpp> -------------------------------------------
-
-task<> hold_events(const socket_ref& socket_handle, const std::vector<std::string>& rooms,
-                   byte_reserver reserve) {
-  socket_core* const socket = on_lane(socket_handle);
-  if (socket == nullptr || socket->state == socket_state::closed)
-    return await_confirmation(socket_handle, {});
-  drop_hold(*socket);
-  auto& holds = holds_beside(*socket);
-  if (holds == nullptr) holds = std::make_shared<lane_holds>();
-  socket_hold& hold =
-      holds->by_socket.emplace(socket, socket_hold{*socket, std::move(reserve)}).first->second;
-  ++socket->nsp.hold_count;
-  if (socket->state == socket_state::connecting && !socket->recovered) {
-    cover_room(hold, {});
-    cover_room(hold, socket->nsp.rooms().find_or_create(id_of(socket_handle)));
-  }
-  cover_new_rooms(hold, rooms);
-  std::vector<std::string> names;
-  for (const auto& room : hold.rooms) {
-    if (room) names.emplace_back(room->name());
-  }
-  return await_confirmation(socket_handle, std::move(names));
-}
+// -- functions of <gossamer/detail/held_events.hpp>; socket_operations.cpp has the others ---------
 
 void extend_hold(const socket_ref& socket_handle, const std::vector<std::string>& rooms) {
   if (socket_hold* const hold = hold_of(on_lane(socket_handle))) cover_new_rooms(*hold, rooms);
@@ -241,13 +228,6 @@ hold_state state_of_hold(const socket_ref& socket_handle) {
   const socket_hold* const hold = hold_of(on_lane(socket_handle));
   if (hold == nullptr) return hold_state::none;
   return hold->has_overflowed ? hold_state::overflowed : hold_state::whole;
-}
-
-void end_hold(const socket_ref& socket_handle) {
-  socket_core* const socket = on_lane(socket_handle);
-  if (socket == nullptr) return;
-  send_held_events(*socket);
-  drop_hold(*socket);
 }
 
 }  // namespace gossamer::detail

@@ -6,19 +6,26 @@
 
 #include "actors/sending/selection_job.hpp"
 #include "actors/socketio/frame_set.hpp"
+#include "gossamer/detail/held_events.hpp"
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace gossamer::detail {
 
+/// Gives a socket that is not closed a new hold, and returns the rooms that the hold covers.
+[[nodiscard]] std::vector<std::string> begin_hold(socket_core& socket,
+                                                  const std::vector<std::string>& names,
+                                                  byte_reserver reserve);
 /// Gives a broadcast to the holds of its rooms. It leaves out the sockets with `mark`, which the
 /// fan-out has served or excluded. The lane must have holds.
 void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark);
-/// Sends the held events that select the socket in its present rooms, and keeps the others.
-void send_held_events(socket_core& socket);
+/// Takes out the held events that select the socket in its present rooms, and keeps the others.
+[[nodiscard]] std::vector<socketio::frame_set> take_held_events(const socket_core& socket);
 /// Ends the socket's hold, if it has one, and sends nothing.
 void drop_hold(socket_core& socket);
 /// Returns when the socket's hold has begun, in microseconds since 1970, if it covers this room.

@@ -6,6 +6,7 @@
 #include "actors/adapter/other_nodes.hpp"
 #include "actors/handlers/user_call.hpp"
 #include "actors/sending/broadcast.hpp"
+#include "actors/sending/emit.hpp"
 #include "actors/sending/lane_holds.hpp"
 #include "actors/sending/socket_endings.hpp"
 #include "gossamer/detail/operations.hpp"
@@ -166,6 +167,14 @@ lane_promises::~lane_promises() {
 void lane_promises::add(std::string_view name) {
   rooms_.push_back(nsp_.rooms().find_or_create(name));
   rooms_.back()->promise(home_);
+}
+
+void send_held_events(socket_core& socket) {
+  for (const auto& frames : take_held_events(socket)) {
+    if (socket.state != socket_state::connected) return;
+    lane_event event(socket.nsp.server().recovering, socket.nsp, socket.home_lane, frames, 0);
+    (void)send_now(socket, event, /*is_volatile=*/false);
+  }
 }
 
 error_code sockets_join(const nsp_ref& nsp, const recipients& selection,

@@ -52,10 +52,9 @@ class lane_promises {
   std::vector<rooms::room_ptr> rooms_;
 };
 
-/// Waits until the other nodes know the socket's id and these rooms, and returns the nodes that
-/// have not confirmed them.
-[[nodiscard]] task<std::vector<std::string>> wait_until_joined(socket_ref socket_handle,
-                                                               std::vector<std::string> names);
+/// Sends the events of the socket's hold that select it in its present rooms.
+/// Runs on: its lane.
+void send_held_events(socket_core& socket);
 
 /// Takes the socket out of the rooms. Unlike `leave`, it does not note them in `socket_core::left`,
 /// which protects against late joins.

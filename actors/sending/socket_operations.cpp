@@ -2,6 +2,7 @@
 // handlers, and otherwise as a delivery. Promising a room to a lane makes broadcasts go there even
 // before it has members.
 #include "actors/handlers/room_events.hpp"
+#include "actors/sending/lane_holds.hpp"
 #include "actors/sending/socket_commands.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
@@ -82,18 +83,39 @@ void when_joined(const socket_ref& socket_handle, std::vector<std::string> names
   done({});
 }
 
-}  // namespace
-
 task<std::vector<std::string>> wait_until_joined(socket_ref socket_handle,
                                                  std::vector<std::string> names) {
   co_return co_await completion<std::vector<std::string>>(
       [&](auto done) { when_joined(socket_handle, std::move(names), std::move(done)); });
 }
 
+task<> wait_until_held(socket_ref socket_handle, std::vector<std::string> names) {
+  if (names.empty()) co_return;
+  auto confirming = wait_until_joined(socket_handle, std::move(names));
+  co_await confirming;
+}
+
+}  // namespace
+
 task<std::vector<std::string>> join_synced(const socket_ref& socket_handle,
                                            std::vector<std::string> names) {
   (void)join(socket_handle, names);
   return wait_until_joined(socket_handle, std::move(names));
+}
+
+task<> hold_events(const socket_ref& socket_handle, const std::vector<std::string>& rooms,
+                   byte_reserver reserve) {
+  socket_core* const socket = on_lane(socket_handle);
+  if (socket == nullptr || socket->state == socket_state::closed)
+    return wait_until_held(socket_handle, {});
+  return wait_until_held(socket_handle, begin_hold(*socket, rooms, std::move(reserve)));
+}
+
+void end_hold(const socket_ref& socket_handle) {
+  socket_core* const socket = on_lane(socket_handle);
+  if (socket == nullptr) return;
+  send_held_events(*socket);
+  drop_hold(*socket);
 }
 
 error_code remove_from_rooms(socket_core& socket, const std::vector<std::string>& names) {

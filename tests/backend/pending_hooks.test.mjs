@@ -1,4 +1,4 @@
-// Events that a backend sends while a `connect` or `join` hook is pending. They wait, and follow the reply if it admits the client.
+// Events that a backend sends while a `connect` or `join` hook is pending. They follow the reply if it admits the client.
 import assert from 'node:assert/strict';
 import { until } from '../clients/lib/server.mjs';
 import { api, argumentsOf, gate, goAway, heard, outcome, scene, sharedScene, sign } from './lib.mjs';
@@ -77,7 +77,7 @@ async function streamAcross(sender, room, hook, isAdmitted) {
 }
 
 const cases = {
-  async 'events for the user, the rooms, the id and all follow the reply to connect, once and in order'(stage, { connecting, emit, packetsOf }) {
+  async 'events for the user, rooms, id and all follow connect, once and in order'(stage, { connecting, emit, packetsOf }) {
     for (const transport of ['websocket', 'polling']) {
       const [client, hook] = await connecting({ sub: `a ${transport}`, rooms: ['a:1'] }, {}, { transports: [transport] });
       const user = `user:a ${transport}`;
@@ -156,7 +156,8 @@ const cases = {
     await check(second, await streamAcross(sender, 'f:2', join, () => second.packets.includes('ACK')));
   },
 
-  async 'a pending client is no member, and gets neither ask nor volatile events'(stage, { sender, connecting, joining, emit, packetsOf }) {
+  async 'a pending client is no member, also for ask and volatile events'(stage, parts) {
+    const { sender, connecting, joining, emit, packetsOf } = parts;
     const pending = [await connecting({ sub: 'g', rooms: ['seen:g'] }), await joining({ sub: 'g2' }, 'seen:g')];
     const to = ['seen:g', 'user:g'];
     assert.equal((await api(sender, 'count', { to })).count, 0);
@@ -245,7 +246,7 @@ const cases = {
     }
   },
 
-  async 'a join with too many waiting events is refused for now, and works when it is repeated'(stage, { joining, emit, packetsOf }) {
+  async 'a join with too many waiting events is refused, and works when it is repeated'(stage, { joining, emit, packetsOf }) {
     const floods = [
       [11, Array(1000).fill({ to: ['m:1'], event: 'small' })],
       [9, [{ to: ['m:1'], event: 'large', args: ['x'.repeat(500_000)] }]],
@@ -266,8 +267,9 @@ const roomKinds = { presence_rooms: 'seen:*', history_rooms: 'log:*' };
 sharedScene('on one node', (stage) => prepare(stage, 1, roomKinds), cases);
 sharedScene('through another node', (stage) => prepare(stage, 2, roomKinds), cases);
 
-scene('waiting events count against hook_queue_bytes_max, once for all clients, and a connect beyond it is closed', async (stage) => {
-  const { home, connecting, emit, packetsOf } = await prepare(stage, 1, { lanes: 1, hook_queue_bytes_max: 1 << 20, hook_timeout: 5000 });
+scene('waiting events count against hook_queue_bytes_max, once for all clients, or their connect is closed', async (stage) => {
+  const options = { lanes: 1, hook_queue_bytes_max: 1 << 20, hook_timeout: 5000 };
+  const { home, connecting, emit, packetsOf } = await prepare(stage, 1, options);
   const large = { all: true, event: 'large', args: ['x'.repeat(500_000)] };
   const [closed, hook] = await connecting({ sub: '1' });
   for (let sent = 0; sent < 3; sent++) await emit(large);
