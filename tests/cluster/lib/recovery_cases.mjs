@@ -66,8 +66,8 @@ export async function partition({ cluster, traffic, network }) {
 }
 
 /**
- * With the policy `reconnect`, or without a handler, a gap closes the transports. After that kind of disconnect, clients return by
- * themselves.
+ * With the policy `reconnect`, or without a handler, a gap closes the transports. After that kind of disconnect, clients return
+ * by themselves.
  */
 export const reconnectPolicy = (policy) => async ({ cluster, traffic, network }) => {
   const hearsGaps = policy.HEARS_GAPS !== '0';

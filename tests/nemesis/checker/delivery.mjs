@@ -161,8 +161,9 @@ export function* closedBystanders(timeline) {
       yield unless({
         pausedPoll: session.transport === 'polling' && timeline.wasPaused(timeline.boot(boot), to),
         lostRemoval: timeline.hasLostRemoval(timeline.boot(boot), to, to),
-        gap: timeline.reconnectsAtGaps && timeline.gaps.some((gap) => gap.boot === boot && Math.abs(to - gap.at) < timeline.grace_ms),
-        // A bar can reach a node through a third one while a fault holds the leave. It then closes the client that is in the room.
+        gap: timeline.reconnectsAtGaps &&
+          timeline.gaps.some((gap) => gap.boot === boot && Math.abs(to - gap.at) < timeline.grace_ms),
+        // A bar can reach a node through a third one while a fault holds the leave. It then closes the room's member.
         barred: timeline.commandsFor(session).some((command) => timeline.bars(command) && command.sentAt < to &&
           timeline.mayBeHeld(command, session, to)) &&
           timeline.logged('backend', / closed user=.* cause=barred/, to - timeline.grace_ms, to)

@@ -144,7 +144,8 @@ export function* failedCalls(timeline) {
       paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
       // The documents' server has no handler for gaps, so a gap closes its editors' connections.
       gap: error === 'no_answer' && timeline.faults.some(({ from }) => from < answeredAt) &&
-        timeline.logged(app, /gap \(\w+\): .* for clients/, sentAt - timeline.grace_ms, answeredAt).some((line) => line.boot === boot),
+        timeline.logged(app, /gap \(\w+\): .* for clients/, sentAt - timeline.grace_ms, answeredAt)
+          .some((line) => line.boot === boot),
       ...['entity_unavailable', 'outcome_unknown'].includes(error) && {
         ...mayBeStalled(timeline, app, sentAt, answeredAt),
         crash: timeline.crashed(app, sentAt, answeredAt).length > 0,

@@ -23,7 +23,7 @@ export function emptyHistory(slowness = 1) {
     hasAffinity: false,
     /** These applications store their games, and have the rule `load`. */
     storesGames: false,
-    /** The nodes have backend mode's default for `cluster_on_gap`, so a notice alone does not do for a client that lacks events. */
+    /** The nodes have backend mode's default for `cluster_on_gap`, so a client that lacks events must reconnect. */
     reconnectsAtGaps: false,
     hasRecovery: true,
     hasLogs: true,

@@ -16,7 +16,8 @@ const publisherOf = (trial, slot) => trial.workload.callers.get(trial.boot(slot)
 /** Returns true if the node admits the user's token, and else the refusal's code. A node that only closes is tried again. */
 function attempt(boot, user) {
   const socket = releases[0].io(urlOf(boot), {
-    auth: { token: tokenOf({ sub: user }) }, transports: ['websocket'], forceNew: true, reconnectionDelay: 100, timeout: patience_ms,
+    auth: { token: tokenOf({ sub: user }) }, transports: ['websocket'], forceNew: true, reconnectionDelay: 100,
+    timeout: patience_ms,
   });
   let outcome;
   socket.on('connect', () => { outcome = true; });

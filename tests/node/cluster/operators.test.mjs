@@ -94,7 +94,8 @@ describe('operators', { concurrency: 2 }, () => {
 
   it('the workers name a removed option once', staged(async (stage) => {
     const app = await stage.app({ workers: 2 }, { GOSSAMER_RECOVERY_REVOKE_WHEN_AWAY: 'false' });
-    const notices = await app.process.waitFor(() => app.process.output.match(/have been removed.*REVOKE_WHEN_AWAY/g), 'the notice');
+    const noticesOf = () => app.process.output.match(/have been removed.*REVOKE_WHEN_AWAY/g);
+    const notices = await app.process.waitFor(noticesOf, 'the notice');
     assert.equal(notices.length, 1);
   }));
 
