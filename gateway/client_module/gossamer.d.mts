@@ -15,7 +15,8 @@ export interface Options {
   fetchToken?: (signal: AbortSignal) => Token | Promise<Token>;
   /**
    * Returns whose token this is: null for a guest, and undefined if that is unknown. The token is empty if there is none.
-   * The default reads `sub`, or else `user_id`, from a JWT. The client stops when its user changes.
+   * The client stops when its user changes. By default it reads `sub`, or else `user_id`, from a JWT, and the server also compares
+   * the user of each connection. An answer other than undefined takes the place of that comparison.
    */
   userOf?: (token: string) => string | number | null | undefined;
   /** How many milliseconds one call of `fetchToken` may take. The default is 10,000. */

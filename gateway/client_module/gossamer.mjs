@@ -352,6 +352,8 @@ class SocketClient {
     this.wasAdmitted = false;
     /** @type {string | null | undefined} It is null for a guest, and undefined while it is unknown. */
     this.user = undefined;
+    /** @type {{user?: string | null}} While this is empty, the server names the user. After that, it refuses any other. */
+    this.expected = {};
     this.isGuestSession = false;
     this.isRestarting = false;
     /** Refreshes are numbered, so that an older token never replaces a newer one. */
@@ -379,7 +381,8 @@ class SocketClient {
   /** @param {object | undefined} auth */
   listen(auth) {
     const { socket } = this;
-    socket.auth = (send) => this.authenticate((token) => send({ ...this.withStarts(auth), ...(token && { token }) }));
+    socket.auth = (send) => this.authenticate((token) =>
+      send({ ...this.withStarts(auth), ...(token && { token }), 'gossamer:user': this.expected }));
     this.watchUpgrade();
     socket.io.on('open', () => this.watchUpgrade());
     socket.io.on('close', () => this.transport.abort());
@@ -388,6 +391,7 @@ class SocketClient {
     socket.on('connect_error', (error) => this.onConnectError(error));
     socket.on('disconnect', (reason) => this.onDisconnect(reason));
     socket.prependAny((event, ...args) => this.noteEntry(event, args));
+    socket.on('gossamer:user', ({ user }) => { this.expected = { user }; });
     socket.on('gossamer:reset', (reset) => this.onReset(reset));
     socket.on('gossamer:expiring', ({ exp }) => this.renew(exp));
     socket.on('gossamer:left', (left) => this.onLeft(left));
@@ -536,6 +540,7 @@ class SocketClient {
       return this.socket.io.reconnection() ? this.tell('warning', why) : this.stop(why);
     }
     const refusal = { ...failure(error.message, error), ...error.data };
+    if (refusal.code === 'user_changed') return this.onOtherUser();
     if (badStartCodes.has(refusal.code) && !this.omitsStarts) {
       // The refusal names no room. Each join gets its own answer, but the other rooms cannot resume.
       this.omitsStarts = true;
@@ -665,6 +670,8 @@ class SocketClient {
   checkUser(token) {
     const named = (this.options.userOf ?? userInClaims)(token);
     const user = named == null ? named : String(named);
+    // The application's own answer takes the place of the server's check.
+    if (this.options.userOf && user !== undefined) this.expected = {};
     if (this.user !== null) {
       if (user === undefined) return token;
       const isOther = this.user === undefined ? user === null && this.wasAdmitted : user !== this.user;
@@ -674,17 +681,29 @@ class SocketClient {
     return token;
   }
 
-  /** What a guest has emitted is not sent as the user who signs in. */
   prepareSession() {
-    if (this.isGuestSession && this.user !== null) this.outbox.discard();
+    if (this.isGuestSession && this.user !== null) this.forgetGuest();
     this.isGuestSession = this.user === null;
+  }
+
+  /** What a guest has emitted is not sent as the user who signs in. */
+  forgetGuest() {
+    this.expected = {};
+    this.outbox.discard();
+  }
+
+  /** The server has refused a connection for a change of user that the token does not show. */
+  onOtherUser() {
+    if (this.expected.user !== null) return this.stopForOtherUser();
+    this.forgetGuest();
+    this.restart();
   }
 
   /** The page still has the first user's state, and may repeat that user's events, so the client cannot simply carry on. */
   stopForOtherUser() {
     this.outbox.hold();
     this.positions.clear();
-    this.stop(failure('user_changed', 'the token is for another user'));
+    this.stop(failure('user_changed', 'the user has changed'));
     this.outbox.discard();
   }
 

@@ -101,7 +101,7 @@ describe('tokens', () => {
     const node = await stage.start({ ...backend.options, auth_secret: undefined });
     open(stage, node, { fetchToken: undefined }, { auth: { tenant: 7 } });
     await until(() => isRenewed(node), 'the new grant');
-    assert.deepEqual(backend.calls[0].auth, { tenant: 7 });
+    assert.deepEqual(backend.calls[0].auth, { tenant: 7, 'gossamer:user': {} });
   });
 });
 

@@ -168,12 +168,17 @@ describe('events that were emitted offline', () => {
 
 describe('users', () => {
   const byHook = ({ type, auth }) => (type === 'connect' ? { sub: auth.token } : {});
+  const opaque = { auth_secret: undefined, hooks: 'connect,event' };
   const changes = {
     'another user': { tokenOf: (sub) => token({ sub }) },
     'another user, with retries': { tokenOf: (sub) => token({ sub }), socketOptions: { retries: 2, ackTimeout: never_ms } },
     'another user_id': { tokenOf: (user_id) => token({ sub: undefined, user_id }), server: { auth_user_claim: 'user_id' } },
     'a guest': { tokenOf: (sub) => (sub === 'ada' ? token() : noToken), server: { auth_anonymous: true } },
-    'another opaque token': { tokenOf: String, userOf: String, server: { auth_secret: undefined, hooks: 'connect,event' } },
+    'another opaque token': { tokenOf: String, server: opaque },
+    'an opaque token, with retries': { tokenOf: String, server: opaque, socketOptions: { retries: 2, ackTimeout: never_ms } },
+    'another opaque token that userOf names': { tokenOf: String, userOf: String, server: opaque },
+    'another opaque token that userOf does not know': { tokenOf: String, userOf: () => undefined, server: opaque },
+    'another user in a custom claim': { tokenOf: (email) => token({ email }), server: { auth_user_claim: 'email' } },
   };
   for (const [name, { tokenOf, userOf, server, socketOptions }] of Object.entries(changes)) {
     scene(`what a user has typed offline is not sent as ${name}`, async (stage) => {
@@ -182,6 +187,7 @@ describe('users', () => {
       const fetchToken = inTurn(() => tokenOf('ada'), () => tokenOf('grace'));
       const { socket, told, online } = open(stage, node, { fetchToken, userOf }, socketOptions);
       await online();
+      await heard(node, [socket]);
       const closed = once(socket, 'disconnect');
       socket.io.engine.close();
       await answerOf(closed);
@@ -198,6 +204,72 @@ describe('users', () => {
     await interrupt(() => socket.emit('before'));
     await answerOf(socket.emitWithAck('after'));
     assert.deepEqual(backend.calls.map((call) => [call.event, call.socket.user]), [['after', 'ada']]);
+  });
+
+  /** Opens a page in `doc:1` whose cookie names its user, who is a guest for an empty text. */
+  async function openWithCookie(stage, user, server, options) {
+    const backend = await stage.backend('connect,event', ({ type, headers }) => {
+      if (type !== 'connect') return {};
+      const sub = decodeURIComponent(headers.cookie.slice('user='.length));
+      return { ...(sub && { sub }), events: [{ event: 'welcome', args: [sub] }] };
+    });
+    const node = await stage.start({
+      ...backend.options, ...history, hook_headers: 'cookie', auth_anonymous: true, join_rooms: 'doc:*', ...server,
+    });
+    const extraHeaders = {};
+    const signIn = (name) => { extraHeaders.cookie = `user=${encodeURIComponent(name)}`; };
+    signIn(user);
+    const page = open(stage, node, { fetchToken: undefined, ...options }, { extraHeaders });
+    assert.equal((await answerOf(page.client.join('doc:1'))).ok, true);
+    /** Breaks the transport, changes the cookie, and emits `typed`. Returns what becomes of that event. */
+    async function returnAs(name) {
+      const closed = once(page.socket, 'disconnect');
+      page.socket.io.engine.close();
+      await answerOf(closed);
+      signIn(name);
+      return answerOf(page.socket.emitWithAck('typed').then(() => 'sent', () => 'dropped'));
+    }
+    return { ...page, node, backend, returnAs, senders: () => backend.of('event').map((call) => call.socket.user) };
+  }
+
+  for (const [mode, server] of Object.entries({ 'with recovery': recovery, 'without recovery': {} })) {
+    for (const next of ['grace', '']) {
+      scene(`a cookie of ${next || 'a guest'} gets nothing of the earlier user, ${mode}`, async (stage) => {
+        const user = 'zoë "7"';
+        const { socket, client, told, backend, returnAs, senders } = await openWithCookie(stage, user, server);
+        assert.deepEqual([await returnAs(user), backend.of('connect').length], ['sent', 2]);
+        assert.equal(await returnAs(next), 'dropped');
+        assert.deepEqual([codes(told.stopped), senders(), client.position('doc:1')], [['user_changed'], [user], undefined]);
+        assert.deepEqual([argumentsOf(socket, 'welcome').includes(next), socket.active], [false, false]);
+      });
+    }
+
+    scene(`a guest who signs in by a cookie keeps its rooms but not its unsent events, ${mode}`, async (stage) => {
+      const { socket, told, node, online, returnAs, senders } = await openWithCookie(stage, '', server);
+      assert.deepEqual([await returnAs(''), await returnAs('ada')], ['sent', 'dropped']);
+      await online();
+      await answerOf(socket.emitWithAck('after'));
+      assert.deepEqual([senders(), await roomsOf(node, socket), told.warning], [[null, 'ada'], ['doc:1', 'user:ada'], []]);
+      assert.deepEqual([await returnAs('grace'), codes(told.stopped)], ['dropped', ['user_changed']]);
+    });
+  }
+
+  scene("an answer of userOf takes the place of the server's check", async (stage) => {
+    const { returnAs, senders } = await openWithCookie(stage, 'visitor 1', {}, { userOf: () => null });
+    assert.deepEqual([await returnAs('visitor 2'), senders()], ['sent', ['visitor 2']]);
+  });
+
+  scene('the server names the user only to a client that asks, and checks what a client expects', async (stage) => {
+    const node = await stage.start();
+    const auth = async (field) => ({ token: await token(), 'gossamer:user': field });
+    for (const [field, notices] of [[undefined, []], [{}, [{ user: 'ada' }]], [{ user: 'ada' }, []]]) {
+      const socket = stage.open(node, await auth(field));
+      await until(() => socket.connected, 'the connection');
+      await answerOf(socket.emitWithAck('gossamer:join', 'doc:1'));
+      assert.deepEqual(socket.events, notices.map((notice) => ['gossamer:user', notice]));
+    }
+    for (const user of ['grace', null, 7]) assert.equal(await stage.attempt(node, await auth({ user })), 'user_changed');
+    assert.equal(await stage.attempt(node, await auth('ada')), 'bad_arguments');
   });
 
   scene('a refresh for another user ends the session, also if only the server can tell', async (stage) => {

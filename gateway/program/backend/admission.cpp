@@ -35,6 +35,30 @@ std::optional<std::string> token_of(const socket& client) {
   return greeting.auth("token").is_null() ? std::nullopt : std::optional<std::string>("");
 }
 
+/// A client may not know its user, as with cookies. It gets this event if its `auth` has an empty
+/// object under this name. If it later puts the event's argument there, no other user is admitted.
+constexpr const char* user_notice = "gossamer:user";
+
+std::optional<failure> check_expected_user(const socket& client,
+                                           const std::optional<std::string>& user) {
+  const boost::json::value field = client.handshake().auth(user_notice);
+  if (field.is_null()) return std::nullopt;
+  if (!field.is_object())
+    return failure{"bad_arguments", "gossamer:user in auth must be an object"};
+  const boost::json::value* const expected = field.get_object().if_contains("user");
+  if (expected == nullptr) return std::nullopt;
+  if (user ? expected->is_string() && expected->get_string() == *user : expected->is_null())
+    return std::nullopt;
+  return failure{"user_changed", "the client has expected another user"};
+}
+
+void send_user_if_asked(const socket& client) {
+  const boost::json::value field = client.handshake().auth(user_notice);
+  if (!field.is_object() || field.get_object().contains("user")) return;
+  client.emit(user_notice,
+              args(object_writer().add("user", state_of(client).allowed.user).finish(), 1));
+}
+
 /// Returns true if the user's sockets on this node, with `further_sockets`, exceed the limit. The
 /// user's room also has the sockets that this node is about to admit.
 bool is_over_limit(const context& app, const std::string& user_room, std::size_t further_sockets) {
@@ -142,7 +166,12 @@ task<> admit_client(context& app, const socket& client, const next& proceed) {
   }
   const time_point began = clock::now();
   admission_decision decision = co_await attempt.advance();
-  if (const auto& user = attempt.facts().granted.user) client.charge_to(*user);
+  const std::optional<std::string>& user = attempt.facts().granted.user;
+  if (user) client.charge_to(*user);
+  if (decision.step == admission_step::join_rooms) {
+    if (const auto error = check_expected_user(client, user))
+      decision = admission_decision{admission_step::deny, denial(*error)};
+  }
   if (decision.step == admission_step::join_rooms) {
     const bool is_within_limit = co_await join_planned_rooms(app, client, attempt, *decision.plan);
     attempt.finish_join(is_within_limit);
@@ -172,6 +201,7 @@ void serve_admission(const context_ptr& app) {
     // The library may connect the socket in a later turn than that of the decision.
     if (detail::state_of_hold(client.ref()) == detail::hold_state::overflowed)
       return close_for(*app, client, "overloaded");
+    send_user_if_asked(client);
     send_initial_events(client, std::exchange(state_of(client).first_events, {}));
     detail::end_hold(client.ref());
     replay_auth_history(*app, client);
