@@ -340,6 +340,14 @@ scene('a hook gives a barred room only if it decides about that room', async (st
   assert.deepEqual(await admission, onlyKept, 'the call came during the connect hook');
 });
 
+scene('the connect hook sees no barred room, so its reply can repeat the others', async (stage) => {
+  const backend = await stage.backend('connect', ({ socket }) => ({ rooms: socket.rooms.filter((room) => !room.includes(':')) }));
+  const node = await stage.start(backend.options);
+  const claims = member();
+  await bar(node, claims);
+  assert.deepEqual(await grantedRooms(node, await stage.connect(node, claims)), onlyKept);
+});
+
 scene('a full list only removes a further user, forgets nobody, and leaves space for bans', async (stage) => {
   const nodes = await stage.nodesOf(2, { room_revocations_max: 2, revocations_max: 1, lanes: 1 });
   const [a, b] = nodes;

@@ -125,12 +125,25 @@ class Bans(Started):
         self.assertTrue(self.is_banned(config, folder='second', secret='b'))
         self.assertTrue(self.is_banned(config, folder='third', secret='c'))
 
+    def test_follow_an_application_that_changes_its_options(self):
+        config = f'--config={self.file("shop.toml", "")}'
+        self.ban(config)
+        self.assertTrue(self.is_banned(config, GOSSAMER_AUTH_AUDIENCE='shop'))
+        self.assertTrue(self.is_banned('--host=127.0.0.1', folder='elsewhere'))
+        self.assertTrue(self.is_banned(config, port=3001))
+
+    def test_are_read_from_a_folder_that_cannot_be_written(self):
+        self.ban()
+        lock = self.folder / 'home/.local/state/gossamer/backends/lock'
+        lock.unlink()
+        lock.mkdir()  # Unlike permissions, this stops root too.
+        self.assertTrue(self.is_banned())
+
     def test_are_not_shared_by_two_applications(self):
         self.ban()
         self.assertFalse(self.is_banned(port=3001))
         self.assertFalse(self.is_banned(folder='blog', secret='b'))
         self.assertFalse(self.is_banned(secret='b'), 'its secret is known, so the working folder must not count')
-        self.assertFalse(self.is_banned(GOSSAMER_AUTH_AUDIENCE='wiki'))
         self.assertTrue(self.is_banned())
 
     def test_are_taken_from_the_control_folder_of_0_8(self):

@@ -93,6 +93,11 @@ task<> admission_attempt::check_revocation(std::optional<outcome<bool>>& fact) {
 task<> admission_attempt::ask_hook() {
   auto holding = hold_events(app_, client_, granted_rooms(facts_.granted));
   co_await holding;
+  if (facts_.granted.user) {
+    // The hook must not see a barred room, so the list of bars must be current.
+    auto checking = app_.barred.covered(*facts_.granted.user, facts_.granted.rooms, facts_.iat());
+    (void)co_await checking;
+  }
   if (client_.stop_token().stop_requested()) co_return;
   grant combined;
   const std::function body = [this] {
@@ -141,10 +146,14 @@ std::string admission_attempt::hook_body() const {
     renewed.as_object()["token"] = *token_text_;
     auth = to_json(renewed);
   }
+  // A hook that repeats these rooms in its reply would give a barred one back.
+  names rooms = granted_rooms(facts_.granted);
+  std::erase_if(rooms, [this](const std::string& room) {
+    return facts_.granted.user && app_.barred.has(*facts_.granted.user, room, facts_.iat());
+  });
   const std::string socket_text =
-      is_refresh_
-          ? socket_json(client_)
-          : socket_json(client_.id(), profile_of(facts_.granted), granted_rooms(facts_.granted));
+      is_refresh_ ? socket_json(client_)
+                  : socket_json(client_.id(), profile_of(facts_.granted), std::move(rooms));
   const token* const presented = facts_.valid_token();
   return connect_body({socket_text, auth.empty() ? "{}" : std::string_view(auth),
                        presented != nullptr ? std::string_view(presented->claims_json) : "null",

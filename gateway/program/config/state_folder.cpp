@@ -73,41 +73,52 @@ std::vector<std::string> identifying_secrets(const backend::settings& config) {
   return loaded.tokens.empty() ? loaded.api_keys : loaded.tokens;
 }
 
+std::string mark_of(std::string_view traits) {
+  const backend::digest digest = backend::sha256(traits);
+  return fmt::format("{:02x}", fmt::join(std::span(digest).first(8), ""));
+}
+
 // The marks of secrets come first, because several applications may be started in one folder.
 std::vector<std::string> marks_of(const backend::settings& config, const node_start& start) {
-  auto traits = identifying_secrets(config);
-  traits.push_back(place_of_configuration(start.config_file));
-  auto audiences = config.auth_audience;
-  if (audiences.empty()) audiences.emplace_back();
-  const std::string host = start.clients.host == "0.0.0.0" ? "::" : start.clients.host;
+  const auto& [host, port] = start.clients;
+  const std::string endpoint = host.starts_with("unix:") ? host : std::to_string(port);
+  const std::string place = place_of_configuration(start.config_file);
+  std::error_code ignored;
+  const bool has_file = fs::is_regular_file(start.config_file, ignored);
   std::vector<std::string> marks;
-  for (const std::string& trait : traits) {
-    for (const std::string& audience : audiences) {
-      const backend::digest digest =
-          backend::sha256(fmt::format("{}\n{}\n{}\n{}", host, start.clients.port, audience, trait));
-      marks.push_back(fmt::format("{:02x}", fmt::join(std::span(digest).first(8), "")));
-    }
+  for (const std::string& secret : identifying_secrets(config)) {
+    marks.push_back(mark_of(fmt::format("secret\n{}\n{}", endpoint, secret)));
+    if (has_file) marks.push_back(mark_of(fmt::format("file\n{}\n{}", place, secret)));
   }
+  marks.push_back(
+      mark_of(fmt::format("place\n{}\n{}\n{}", host == "0.0.0.0" ? "::" : host, port, place)));
   return marks;
 }
 
-// Returns the folder of the first known mark, or else a new one, and leads all marks to it.
+// Returns the folder of the first known mark, or else an empty path.
+fs::path known_folder(const fs::path& root, const std::vector<std::string>& marks) {
+  for (const std::string& mark : marks) {
+    const fs::path link = root / "marks" / mark;
+    if (std::error_code ignored; fs::exists(link, ignored))
+      return root / fs::read_symlink(link).filename();
+  }
+  return {};
+}
+
+// Returns the known folder, or else a new one, and leads all marks to it.
 fs::path folder_with_marks(const fs::path& root, const std::vector<std::string>& marks,
                            std::uint16_t port) {
   const fs::path links = root / "marks";
-  const auto known_mark = std::ranges::find_if(
-      marks, [&links](const std::string& mark) { return fs::exists(links / mark); });
-  const fs::path name = known_mark == marks.end()
-                            ? fs::path(fmt::format("{}-{}", port, marks.front()))
-                            : fs::read_symlink(links / *known_mark).filename();
-  fs::create_directories(root / name);
+  fs::path folder = known_folder(root, marks);
+  if (folder.empty()) folder = root / fmt::format("{}-{}", port, marks.front());
+  fs::create_directories(folder);
   fs::create_directories(links);
   for (const std::string& mark : marks) {
-    if (std::error_code ignored; fs::equivalent(links / mark, root / name, ignored)) continue;
+    if (std::error_code ignored; fs::equivalent(links / mark, folder, ignored)) continue;
     fs::remove(links / mark);
-    fs::create_directory_symlink(".." / name, links / mark);
+    fs::create_directory_symlink(".." / folder.filename(), links / mark);
   }
-  return root / name;
+  return folder;
 }
 
 // The lists are moved, so that a later application on this port does not get them too.
@@ -162,6 +173,9 @@ std::string open_state_folder(const settings& config, const node_start& start, c
       throw std::system_error(errno, std::generic_category(), folder);
     log.info("revocations dir={}", folder);
   } catch (const std::runtime_error& error) {
+    // What an earlier start has saved still counts, also on a disk that cannot be written.
+    if (folder.empty())
+      folder = known_folder(folder_of_backends(), marks_of(config.backend, start));
     // A store keeps the lists too.
     if (!config.has_store() || !folder.empty())
       log.warn("revocations will not survive a restart: {}; set cluster_state_dir", error.what());

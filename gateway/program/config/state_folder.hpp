@@ -1,9 +1,9 @@
 // Chooses the folder in which backend mode saves its revocations and bars.
 //
 // `cluster_state_dir` or STATE_DIRECTORY names that folder. Otherwise each application has its own
-// below the user's state folder, and finds it again by its *marks*. A mark is a digest of the
-// clients' address, an audience, and either a secret or the place of the configuration. One known
-// mark suffices, so an application may change its secrets or move, but not both in one start.
+// below the user's state folder, and finds it again by its *marks*. A mark is a digest of two
+// of these: the clients' port, a secret, and the place of the configuration. One known mark
+// suffices, so an application may change one of the three in each start.
 //
 //     ~/.local/state/gossamer/backends/3000-MARK/       the lists; all nodes of a host share them
 //     ~/.local/state/gossamer/backends/marks/MARK       a symbolic link to such a folder
@@ -29,8 +29,8 @@ struct node_start {
 };
 
 /// Makes the folder of the lists, and returns it.
-/// Errors: logs that the lists cannot be saved. The result is then empty, unless the operator has
-/// named the folder. Throws std::invalid_argument for a bad file of secrets.
+/// Errors: logs that the lists cannot be saved. The result is then empty, unless the folder is
+/// named or known. Throws std::invalid_argument for a bad file of secrets.
 [[nodiscard]] std::string open_state_folder(const settings& config, const node_start& start,
                                             const logger& log);
 

@@ -272,10 +272,10 @@ describe('Redis emitters', { concurrency: 2 }, () => {
     await primary.run(({ attach, servers, listen }) => attach(servers.third, { redisKey: 'third' }) && listen());
     const clients = await each(['/socket.io', '/second', '/third'],
       (path) => deployment.connect(primary, { ...websocket, path }));
-    assert.equal(await connection.publish('socket.io#/#', ''), 1);
     await flush(emitter, [clients[0]]);
     await flush(new Emitter(connection, { key: 'third' }), [clients[2]]);
     assert.deepEqual(clients.map(({ events }) => events.length), [1, 0, 1]);
+    assert.equal(await connection.publish('socket.io#/#', ''), 1);
     assert.match(String(await deployment.warnings(primary)), /reach only the first Socket.IO server/);
     await assert.rejects(primary.run(({ attach, io }) => attach(io, { redisKey: 'late' })), /before the server listens/);
   }));
