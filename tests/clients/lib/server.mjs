@@ -64,7 +64,10 @@ export async function startServer(profile, env = {}, line = command()) {
     signal: (how) => server.signal(how),
     async stop() {
       assert.ok(server.alive(), `the server ended during the tests: ${JSON.stringify(server.exit)}\n${server.tail()}`);
-      await server.stop('SIGTERM', stop_ms);
+      const { code, signal } = await server.end('SIGTERM', stop_ms);
+      // Several tests ask for acks that never come, which a Node application reports as cut work.
+      const owesAcks = /so it cuts the handlers or acks of \d+ clients?, and 0 HTTP requests/.test(server.log);
+      assert.equal(code, owesAcks ? 3 : 0, `${server.label} exited with ${code ?? signal}\n${server.tail()}`);
     },
   };
 }
