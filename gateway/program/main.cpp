@@ -75,7 +75,7 @@ constexpr int lost_copies = 3;
 // Beside `*`, the named origins stay trusted with the credentials of their visitors.
 gossamer::http::origin_policy policy_for(const std::vector<std::string>& origins) {
   using gossamer::http::origin_policy;
-  if (!std::ranges::contains(origins, "*")) return origin_policy::list(origins);
+  if (std::ranges::count(origins, "*") == 0) return origin_policy::list(origins);
   if (origins.size() == 1) return origin_policy::any();
   return origin_policy::decided_by([origins](std::string_view origin) {
     const bool is_named = std::ranges::any_of(origins, [origin](const std::string& name) {

@@ -41,9 +41,9 @@ async function assertOrderWithOwnFrames(client) {
   assertDelivery(arrived, expected, 'the order of relayed frames');
 }
 
-/** Node b relays clients whose sessions are on both lanes of node a, and has no members of its own. */
+/** Node b relays clients whose sessions are on both lanes of node a. It has no members, so it gets no filtered broadcast. */
 export async function oneCopy({ cluster, traffic, network }) {
-  const [a, b, c] = await cluster.start(3, { LANES: 2 });
+  const [a, b, c] = await cluster.start(3, { LANES: 2, FILTER_BY_ROOM: '1' });
   const relayed = await Promise.all(Array.from({ length: relayed_clients }, () => traffic.listener(a, { via: b })));
   const senders = await traffic.talkers([a, c]);
   await traffic.flowing();
