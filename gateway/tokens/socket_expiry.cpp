@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
-#include <utility>
 
 namespace gossamer::tokens {
 namespace {
@@ -19,7 +18,7 @@ constexpr double check_seconds_max = 600;
 
 class expiry_timer final : public timer {
  public:
-  expiry_timer(socket client, double exp) : client_(std::move(client)), exp_(exp) { start(); }
+  expiry_timer(const socket& client, double exp) : client_(client), exp_(exp) { start(); }
 
   void on_timer(time_point) override {
     const detail::callback_scope scope(*lane::current());

@@ -28,7 +28,7 @@ async function connect(t, server, more = {}) {
 }
 
 async function handshake(server, from) {
-  const headers = { origin: 'https://page.example', ...from && { 'x-forwarded-for': from } };
+  const headers = { origin: server.url, ...from && { 'x-forwarded-for': from } };
   const answer = await fetch(`${server.url}/socket.io/?EIO=4&transport=polling`, { headers });
   await answer.text();
   return answer;

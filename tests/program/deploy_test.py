@@ -248,7 +248,7 @@ class Scripts(Case):
         self.assertIn('down', self.call('status', code=1))
 
     def test_end_what_they_started_if_a_host_cannot_start(self):
-        with socket.create_server(('::', 0), family=socket.AF_INET6) as taken:
+        with socket.create_server(('127.0.0.1', 0)) as taken:
             output = self.call('up', '--port', str(taken.getsockname()[1]), code=1)
         self.assertRegex(output, r'(?s)Address already in use.*local cannot start; the hosts that were down are down again')
 
