@@ -17,7 +17,7 @@
 namespace gossamer::detail {
 namespace {
 
-class OwnSecret : public ::testing::Test {
+class OwnSecret : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  protected:
   OwnSecret() {
     EXPECT_NE(::mkdtemp(parent.data()), nullptr);

@@ -30,7 +30,7 @@ std::string base64_url(std::string_view raw) {
   return text.substr(0, text.find('='));
 }
 
-class RecoveredAccess : public ::testing::Test {
+class RecoveredAccess : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  protected:
   RecoveredAccess() {
     io.use(tokens.for_sockets());
