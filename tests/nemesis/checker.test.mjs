@@ -116,6 +116,7 @@ const meetsLoner = logs('n0.1', 'cluster: member n3 at 10.0.0.4:7946 is up', 890
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
 const reconnects = (history) => { history.reconnectsAtGaps = true; };
 const closedByBar = logs('n2.1', 'access closed user=ada room=other cause=barred', 21_000);
+const attempt = (history) => history.attempts.push({ boot: 'n2.1', askedAt: 19_000, to: 21_000 });
 const onNode = (history) => { history.isNode = true; };
 const filters = all(onNode, (history) => { history.filtersByRoom = true; });
 const syncs = (time) => all(filters, connection({ askedAt: 9400, from: 9500, sync: { isComplete: true, at: time } }));
@@ -174,6 +175,7 @@ const accepted = {
     [fault('cut', ['n0'], ['n1', 'n2']), leavesOther({ user: 'bob' }), crash, endsAllSessions, returns(false, 'n2.1', 21_000)],
   'a gap that reconnects its client': [reconnects, cut, shortHold, gets(), gap(), isClosed],
   'a close by a bar that overtakes its leave': [cut, leavesOther(), closedByBar, isClosed],
+  'a gap that closes the client whose join has caused it': [reconnects, cut, attempt, gap({ cause: 'unreachable' })],
   'the end of a poll at a paused node': [pause, polls, isClosed],
   'the end of all sessions of a node that has missed the leave of an ended member':
     [cut, leavesOther({ user: 'bob' }), crash, endsAllSessions, isClosed],

@@ -102,12 +102,15 @@ export function* ignoredRemovals(timeline) {
 
 /** The periods in which clients have joined rooms at `receiver` without the confirmation of all nodes. */
 function unconfirmedJoins(timeline, receiver) {
-  return timeline.sessions.flatMap((session) => session.connections.filter(({ boot }) => boot === receiver.id).flatMap((one) => [
+  // The gap that such a join causes may close its client before the admission has ended.
+  const attempts = timeline.attempts.filter(({ boot }) => timeline.reconnectsAtGaps && boot === receiver.id);
+  const joins = timeline.sessions.flatMap((session) => session.connections.filter(({ boot }) => boot === receiver.id).flatMap((one) => [
     ...timeline.isConfirmed(one) ? [] : [[one.askedAt, one.from]],
     ...one.joinedAt ? [[one.from, one.joinedAt]] : [],
     ...timeline.commandsFor(session).filter(({ op, answer }) => op === 'join' && !(answer?.complete && !answer.gone.length))
       .map(({ sentAt, answeredAt }) => [sentAt, timeline.dueAt(answeredAt)]),
   ]));
+  return [...joins, ...attempts.map(({ askedAt, to }) => [askedAt, to])];
 }
 
 /** Whether `receiver` has logged that it gave up waiting for a session. That session may still arrive. */

@@ -41,6 +41,7 @@ export function emptyHistory(slowness = 1) {
     // Its `triedBefore` lists the boots at which the client has failed to connect since its last connection.
     // Its `joinedAt` is the time of the last ack of a join. With `filtersByRoom`, its `sync` is { isComplete, at }.
     sessions: [], // { user, transport, isQuiet, startsAnew, rooms, received, reports, notices, connections }
+    attempts: [], // { boot, askedAt, to }, for each connect that has ended before its admission
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     // A join's `appliedAt` is when a Node application has seen its socket enter the room.
     commands: [], // { op, user, room, bar, boot, sender, sentAt, answeredAt, answer, appliedAt }

@@ -9,7 +9,7 @@ function mayBeLost(timeline, session, last, next) {
   const hasCrashed = (boot) => boot.killed && boot.endingAt < next.from;
   const movedFrom = Math.min(next.askedAt, source.endingAt ?? Infinity);
   const wasAwayAt = ({ boot, at }) => at > last.to - timeline.grace_ms && at < next.from + timeline.grace_ms &&
-    [...holders, target].some(({ id }) => id === boot);
+    ([...holders, target].some(({ id }) => id === boot) || (timeline.reconnectsAtGaps && next.triedBefore?.includes(boot)));
   const endsSession = (command) =>
     command.op !== 'join' && command.sentAt < next.from && timeline.mayBeOnItsWay(command, session, last.to);
   const withAttempt = { ...session, connections: [...session.connections, next] };

@@ -96,6 +96,7 @@ export class Client {
 
   #closed(reason) {
     if (this.connection) Object.assign(this.connection, { to: performance.now(), reason });
+    else if (reason) this.history.attempts.push({ boot: this.boot.id, askedAt: this.#askedAt, to: performance.now() });
     this.connection = null;
     this.ended ||= !this.nextBoot;
     clearTimeout(this.#retry);
