@@ -5,14 +5,14 @@
 //     [--lanes 1,2,8] [--events N] [--rate EVENTS_PER_SECOND] [--burst N] [--bytes N] [--rounds N]
 //
 // Each figure is the median of the rounds. The rounds of all lane counts are interleaved.
-import { setTimeout as sleep } from 'node:timers/promises';
-import { allCounted, CountingClient } from '../../cluster/lib/bench.mjs';
+import { CountingClient } from '../../cluster/lib/bench.mjs';
 import { Cluster } from '../../cluster/lib/cluster.mjs';
 import { interleave, startBenchmark } from '../lib/driver.mjs';
 import { median } from '../lib/figures.mjs';
 import * as option from '../lib/options.mjs';
 import { cpuMicroseconds } from '../lib/processes.mjs';
 import { printRow } from '../lib/tables.mjs';
+import { costsPerEvent } from './room_loads.mjs';
 
 const member_count = 16;
 const service_thread = 'gossamer-svc';
@@ -21,23 +21,6 @@ const { lanes: laneCounts, events, rate, burst, bytes, rounds } = startBenchmark
   lanes: option.counts([1, 2, 8]), events: option.count(6000), rate: option.count(2000), burst: option.count(200),
   bytes: option.count(100), rounds: option.count(3),
 }, { programVariable: 'SERVER_BIN' });
-
-/** Each sends `events` events with `send(count)`. `arrived()` waits for all that were sent. */
-const loads = {
-  async paced(send) {
-    const began = performance.now();
-    for (let sent = 0; sent < events; await sleep(1)) {
-      const due = Math.min(events, Math.floor((performance.now() - began) * rate / 1000));
-      for (; sent < due; sent++) send(1);
-    }
-  },
-  async bursts(send, arrived) {
-    for (let sent = 0; sent < events; sent += burst) {
-      send(Math.min(burst, events - sent));
-      await arrived();
-    }
-  },
-};
 
 /** Microseconds per event for each load: { paced: [receiver, sender], ... }. */
 async function measure(lanes) {
@@ -49,25 +32,8 @@ async function measure(lanes) {
     await members.at(-1).request('421["join","room"]');
   }
   const sender = await CountingClient.direct(source);
-  await sender.warmUp(members, 'room', 'room');
-
-  const payload = 'x'.repeat(bytes);
-  let total = 0;
-  const send = (count) => {
-    sender.emit(count, 'room', 'room', payload);
-    total += count;
-  };
-  const arrived = () => allCounted(members, total);
   const cpu = () => [target, source].map((node) => cpuMicroseconds([node.pid], service_thread));
-  send(burst);
-  await arrived();
-  const costs = {};
-  for (const [name, load] of Object.entries(loads)) {
-    const before = cpu();
-    await load(send, arrived);
-    await arrived();
-    costs[name] = cpu().map((after, i) => (after - before[i]) / events);
-  }
+  const costs = await costsPerEvent(sender, members, { events, rate, burst, bytes }, cpu);
   for (const client of [sender, ...members]) client.ws.terminate();
   await cluster.stop();
   return costs;
@@ -76,7 +42,7 @@ async function measure(lanes) {
 const results = await interleave(laneCounts, { repetitions: rounds }, measure);
 console.log(`Service lane CPU per event of ${bytes} B: ${rate} a second (paced), or ${burst} at a time (bursts)`);
 printRow('load', 'lanes', 'receiver us', 'ratio', 'sender us', 'ratio');
-for (const load of Object.keys(loads)) {
+for (const load of Object.keys(results[0][0])) {
   const medians = results.map((runs) => [0, 1].map((side) => median(runs.map((costs) => costs[load][side]))));
   for (const [i, costs] of medians.entries()) {
     printRow(load, laneCounts[i], ...costs.flatMap((cost, side) => [cost.toFixed(2), (cost / medians[0][side]).toFixed(2)]));
