@@ -341,7 +341,8 @@ scene('a hook gives a barred room only if it decides about that room', async (st
 });
 
 scene('the connect hook sees no barred room, so its reply can repeat the others', async (stage) => {
-  const backend = await stage.backend('connect', ({ socket }) => ({ rooms: socket.rooms.filter((room) => !room.includes(':')) }));
+  const repeatRooms = ({ socket }) => ({ rooms: socket.rooms.filter((room) => !room.includes(':')) });
+  const backend = await stage.backend('connect', repeatRooms);
   const node = await stage.start(backend.options);
   const claims = member();
   await bar(node, claims);

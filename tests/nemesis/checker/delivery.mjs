@@ -102,9 +102,10 @@ export function* ignoredRemovals(timeline) {
 
 /** The periods in which clients have joined rooms at `receiver` without the confirmation of all nodes. */
 function unconfirmedJoins(timeline, receiver) {
+  const isAtReceiver = ({ boot }) => boot === receiver.id;
   // The gap that such a join causes may close its client before the admission has ended.
-  const attempts = timeline.attempts.filter(({ boot }) => timeline.reconnectsAtGaps && boot === receiver.id);
-  const joins = timeline.sessions.flatMap((session) => session.connections.filter(({ boot }) => boot === receiver.id).flatMap((one) => [
+  const attempts = timeline.reconnectsAtGaps ? timeline.attempts.filter(isAtReceiver) : [];
+  const joins = timeline.sessions.flatMap((session) => session.connections.filter(isAtReceiver).flatMap((one) => [
     ...timeline.isConfirmed(one) ? [] : [[one.askedAt, one.from]],
     ...one.joinedAt ? [[one.from, one.joinedAt]] : [],
     ...timeline.commandsFor(session).filter(({ op, answer }) => op === 'join' && !(answer?.complete && !answer.gone.length))
