@@ -67,7 +67,7 @@ std::string library_listing(const std::string& program) {
 /// versions. A real glibc that was added to Alpine may find libraries that were built for musl.
 bool fits_system(const std::string& program) {
   const std::string listing = library_listing(program);
-  const auto has = [&listing](const char* text) { return listing.find(text) != std::string::npos; };
+  const auto has = [&listing](const char* text) { return listing.contains(text); };
   return has("(GLIBC_") && !has("=> not found") && !has("libc.musl-");
 }
 

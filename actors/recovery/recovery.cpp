@@ -480,7 +480,7 @@ void recovery::join(lane_index current_lane, const selection_job& job,
   for (recovery_session* const session : selected) {
     auto& state = away_state::of(*session);
     const auto is_in = [&state](const rooms::room_ptr& room) {
-      return std::ranges::count(state.rooms, room.get(), &rooms::room_ptr::get) != 0;
+      return std::ranges::contains(state.rooms, room.get(), &rooms::room_ptr::get);
     };
     if (std::ranges::all_of(joined, is_in)) continue;
     if (is_late || state.is_offered) {

@@ -198,7 +198,7 @@ caf::strong_actor_ptr actor_router::make_proxy(caf::node_id node, caf::actor_id 
 
 void actor_router::add_port(std::shared_ptr<node::node_port> port) {
   const std::unique_lock gate_lock(gate_);
-  if (!ended_ && std::ranges::count(ports_, port) == 0) ports_.push_back(std::move(port));
+  if (!ended_ && !std::ranges::contains(ports_, port)) ports_.push_back(std::move(port));
 }
 
 void actor_router::remove_port(const std::shared_ptr<node::node_port>& port) {

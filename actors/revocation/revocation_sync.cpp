@@ -28,8 +28,7 @@ bool revocation_sync::read(storage::session& database) {
   std::uint64_t after = last_number_ - (awaited_key ? 1 : 0);
   for (bool has_more = true; has_more; after = last_number_) {
     const auto page = database.revocations(list_.kind.name, after);
-    if (awaited_key &&
-        std::ranges::count(page.entries, *awaited_key, &revocation::entry::user) != 0)
+    if (awaited_key && std::ranges::contains(page.entries, *awaited_key, &revocation::entry::user))
       awaited_key.reset();
     if (!page.entries.empty()) last_key_ = page.entries.back().user;
     for (const auto& entry : page.entries) stored_->merge(entry, wall_microseconds());

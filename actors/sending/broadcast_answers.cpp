@@ -368,7 +368,7 @@ found_parts find_nothing(const selection_job&, lane_index) {
 void add_missing(applied_commands& total, std::vector<std::string> names) {
   for (auto& name : names) {
     total.complete = false;
-    if (std::ranges::count(total.missing, name) == 0) total.missing.push_back(std::move(name));
+    if (!std::ranges::contains(total.missing, name)) total.missing.push_back(std::move(name));
   }
 }
 

@@ -80,9 +80,9 @@ std::vector<rooms::room_ptr> rooms_in_recovery(const socket_core& socket) {
 bool is_stored_by_recovery(const socket_core& socket, const selection_job& job) {
   if (!socket.recovered || socket.state != socket_state::connecting) return false;
   const auto is_selected = [&job](const rooms::room_ptr& room) {
-    return std::ranges::count(job.rooms, room.get(), &rooms::room_ptr::get) != 0;
+    return std::ranges::contains(job.rooms, room.get(), &rooms::room_ptr::get);
   };
-  return std::ranges::count(job.ids, socket.id, &selection_job::own_room::id) != 0 ||
+  return std::ranges::contains(job.ids, socket.id, &selection_job::own_room::id) ||
          std::ranges::any_of(rooms_in_recovery(socket), is_selected);
 }
 
@@ -110,7 +110,7 @@ void cover_new_rooms(socket_hold& hold, const std::vector<std::string>& names) {
   for (const auto& name : names) {
     auto room = socket.nsp.rooms().find_or_create(name);
     if (socket.is_open() && socket.in(*room)) continue;
-    if (std::ranges::count(stored_rooms, room.get(), &rooms::room_ptr::get) != 0) continue;
+    if (std::ranges::contains(stored_rooms, room.get(), &rooms::room_ptr::get)) continue;
     cover_room(hold, std::move(room));
   }
 }

@@ -139,7 +139,7 @@ result<std::optional<packet>> decoder::on_text(std::string_view message,
   const int type = message[0] - '0';
   if (type <= 4) {
     decoded->type = static_cast<packet_type>(type);
-    const auto error = rest.find('\t') == std::string_view::npos
+    const auto error = !rest.contains('\t')
                            ? decode_body(rest, {}, options, *decoded)
                            : decode_copy(args_block::make(rest, 0), options, *decoded);
     if (error) return error;

@@ -96,7 +96,7 @@ void append_js_number(std::string& output, double value) {
                                           std::chars_format::fixed);
     std::string_view digits(buffer.data(),
                             static_cast<std::size_t>(conversion.ptr - buffer.data()));
-    if (value < 9007199254740992.0 || digits.find('.') != std::string_view::npos) {
+    if (value < 9007199254740992.0 || digits.contains('.')) {
       output += digits;
       return;
     }

@@ -122,8 +122,7 @@ void json_writer::binary(const bytes& attachment) {
 // Text without attachments needs no marks (json_marks.hpp). So the first attachment must mark
 // whatever looks like a placeholder in the text that is already written.
 std::size_t json_writer::attach(const bytes& attachment) {
-  if (attachments_.empty() &&
-      (text_.find("_placeholder") != std::string::npos || text_.find("\\u") != std::string::npos)) {
+  if (attachments_.empty() && (text_.contains("_placeholder") || text_.contains("\\u"))) {
     const std::string earlier = std::exchange(text_, {});
     socketio::append_without_placeholders(text_, earlier);
   }

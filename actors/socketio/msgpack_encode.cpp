@@ -271,8 +271,8 @@ class transcoder : public json_walk<transcoder> {
     }
   }
   std::string_view decoded(std::string_view raw) {
-    const bool is_plain = raw.find('\\') == std::string_view::npos;
-    if (is_plain && raw.find('\xed') == std::string_view::npos) return raw;
+    const bool is_plain = !raw.contains('\\');
+    if (is_plain && !raw.contains('\xed')) return raw;
     buffer_.clear();
     append_decoded(buffer_, raw);
     replace_surrogates(buffer_);

@@ -36,7 +36,7 @@ error_code set_event_name(std::string_view raw, packet& decoded) {
     return {};
   }
   decoded.plain_name = raw.substr(1, raw.size() - 2);
-  if (decoded.plain_name.find('\\') != std::string_view::npos) {
+  if (decoded.plain_name.contains('\\')) {
     append_decoded(decoded.decoded_name, decoded.plain_name);
   }
   if (is_reserved_event(decoded.name())) return errc::invalid_payload;

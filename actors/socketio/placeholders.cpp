@@ -34,7 +34,7 @@ bool resembles_placeholder(const level& object) {
 
 // Returns the name of a key from the text between its quotes. Escapes are decoded into `buffer`.
 std::string_view name_of_key(std::string_view raw, std::string& buffer) {
-  if (raw.find('\\') == std::string_view::npos) return raw;
+  if (!raw.contains('\\')) return raw;
   buffer.clear();
   append_decoded(buffer, raw);
   return buffer;

@@ -211,7 +211,7 @@ void session_pool::set_admitted(bool is_admitted) {
 void session_pool::log_new_warnings() {
   const auto earlier = std::exchange(warnings_, database_->warnings());
   for (const std::string& warning : warnings_) {
-    if (std::ranges::count(earlier, warning) == 0) log_.warn("store: {}", warning);
+    if (!std::ranges::contains(earlier, warning)) log_.warn("store: {}", warning);
   }
 }
 

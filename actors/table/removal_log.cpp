@@ -71,8 +71,8 @@ std::optional<std::vector<std::string>> removal_log::remaining(
         continue;
       // The first of a socket's rooms is that of its id.
       if (cluster::is_exact(later.removal->except) &&
-          std::ranges::count(later.removal->to,
-                             present.empty() ? std::string() : present.front()) == 0)
+          !std::ranges::contains(later.removal->to,
+                                 present.empty() ? std::string() : present.front()))
         continue;
       if (!later.removal->rooms) return std::nullopt;
       for (const auto& room : *later.removal->rooms) std::erase(joined, room);

@@ -66,7 +66,7 @@ login::verdict login::check_session(std::string_view session, std::string_view a
                                     time_point now, seconds wall_time) {
   const seconds expiry = expiry_of(session);
   if (expiry <= wall_time) return verdict::refused;
-  if (std::ranges::count(remembered_, signature_of(session)) != 0) return verdict::admitted;
+  if (std::ranges::contains(remembered_, signature_of(session))) return verdict::admitted;
   return decide(session_budgets_, session, make_session(expiry - session_time), address, now);
 }
 

@@ -68,7 +68,7 @@ std::string iso_time(std::uint64_t time_ms) {
 std::map<node_id, report_request> overview::begin_round(const std::vector<node_id>& nodes) {
   if (!nodes.empty()) self_ = nodes.front();
   std::erase_if(nodes_,
-                [&](const auto& entry) { return std::ranges::count(nodes, entry.first) == 0; });
+                [&](const auto& entry) { return !std::ranges::contains(nodes, entry.first); });
   std::vector<std::size_t> sizes;
   for (const node_id& id : nodes) {
     node_state& node = nodes_[id];
@@ -160,7 +160,7 @@ void overview::add_changes(const listed_socket& before, const listed_socket& aft
   const auto add_rooms = [&](std::string_view event, const listed_socket& socket,
                              const listed_socket& other_version) {
     for (const std::string& room : socket.rooms) {
-      if (std::ranges::count(other_version.rooms, room) == 0)
+      if (!std::ranges::contains(other_version.rooms, room))
         events.push_back(ui_event_of(event, display_name(socket.nsp), display_name(room),
                                      display_name(socket.id), time));
     }

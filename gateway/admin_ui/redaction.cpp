@@ -25,10 +25,9 @@ bool is_secret_field(std::string_view lower_name) {
   constexpr std::array parts{"cookie",     "token", "authoriz", "session", "secret", "passw",
                              "credential", "jwt",   "apikey",   "api-key", "api_key"};
   constexpr std::array names{"auth", "sid", "pid", "pin", "otp"};
-  return std::ranges::count(names, lower_name) != 0 ||
-         std::ranges::any_of(parts, [lower_name](const char* part) {
-           return lower_name.find(part) != std::string_view::npos;
-         });
+  return std::ranges::contains(names, lower_name) ||
+         std::ranges::any_of(parts,
+                             [lower_name](const char* part) { return lower_name.contains(part); });
 }
 
 }  // namespace

@@ -327,7 +327,7 @@ void shared_node::say_goodbye_when_idle() {
     const auto* const link = node_->state().exchange().outgoing(peer->record.id);
     if (node_->state().has_ended(*peer) && !peer->record.leaving && link != nullptr &&
         link->acknowledged() < link->owed_end() &&
-        std::ranges::count(unreached, peer->record.id) == 0)
+        !std::ranges::contains(unreached, peer->record.id))
       unreached.push_back(peer->record.id);
   }
   for (const node_id& id : unreached) {

@@ -81,7 +81,7 @@ bool is_python_client(const handshake_info& handshake) {
   const auto offset = target.rfind(python_query);
   if (offset == std::string_view::npos) return false;
   const std::string_view rest = target.substr(offset + python_query.size());
-  if (!rest.empty()) return rest.starts_with("&t=") && rest.find('.') != std::string_view::npos;
+  if (!rest.empty()) return rest.starts_with("&t=") && rest.contains('.');
   const std::string agent = handshake.header("user-agent").value_or("");
   return agent.starts_with("python-requests/") || agent.starts_with("Python/");
 }

@@ -47,7 +47,7 @@ bool is_cookie_name(std::string_view name) {
   constexpr std::string_view separators = "()<>@,;:\\\"/[]?={} \t";
   return !name.empty() && std::all_of(name.begin(), name.end(), [&](char character) {
     const auto byte = static_cast<unsigned char>(character);
-    return byte > 0x20 && byte < 0x7f && separators.find(character) == std::string_view::npos;
+    return byte > 0x20 && byte < 0x7f && !separators.contains(character);
   });
 }
 

@@ -25,7 +25,7 @@ char* copy_safely(std::string_view text, char* output) {
 bool skip_to(std::string_view& lines, std::string_view name) {
   while (lines.size() > name.size()) {
     if (lines[name.size()] == ':' && equal_ignoring_case(lines.substr(0, name.size()), name)) {
-      return name.find(':') == std::string_view::npos;
+      return !name.contains(':');
     }
     lines.remove_prefix(lines.find('\n') + 1);
   }
@@ -69,7 +69,7 @@ void header_fields::add(std::string_view name, std::string_view value) {
   text_.resize(size + name.size() + value.size() + 4);
   char* const begin = text_.data() + size;
   char* output = copy_safely(name, begin);
-  if (name.find(':') != std::string_view::npos) std::replace(begin, output, ':', ' ');
+  if (name.contains(':')) std::replace(begin, output, ':', ' ');
   output = copy_safely(value, std::copy_n(": ", 2, output));
   std::copy_n("\r\n", 2, output);
 }

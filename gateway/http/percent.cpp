@@ -11,8 +11,7 @@ namespace gossamer::http {
 namespace {
 
 bool is_unreserved(char character) {
-  return is_alphanumeric(character) ||
-         std::string_view("-_.!~*'()").find(character) != std::string_view::npos;
+  return is_alphanumeric(character) || std::string_view("-_.!~*'()").contains(character);
 }
 
 // Decodes a name or a value of a query. If one escape is invalid, no escape is decoded.
@@ -23,8 +22,7 @@ std::string parameter_decoded(std::string_view text) {
 }
 
 bool is_path_char(char character) {
-  return is_unreserved(character) ||
-         std::string_view("/$&+,;=:@").find(character) != std::string_view::npos;
+  return is_unreserved(character) || std::string_view("/$&+,;=:@").contains(character);
 }
 
 std::string encoded_unless(std::string_view text, bool (*is_kept)(char)) {
@@ -66,8 +64,7 @@ std::string percent_encoded(std::string_view text) {
 
 std::string url_encoded(std::string_view url) {
   return encoded_unless(url, [](char character) {
-    return is_path_char(character) ||
-           std::string_view("%?#[]").find(character) != std::string_view::npos;
+    return is_path_char(character) || std::string_view("%?#[]").contains(character);
   });
 }
 
@@ -93,12 +90,12 @@ bool has_ambiguous_host(std::string_view url) {
   if (!has_scheme && !url.starts_with("//")) return false;
   const auto end =
       url.find_first_of("/?#", url.find_first_not_of("/\\", has_scheme ? first + 1 : 0));
-  return url.substr(0, end).find('\\') != std::string_view::npos;
+  return url.substr(0, end).contains('\\');
 }
 
 std::optional<std::string> canonical_path(std::string_view path) {
   const auto decoded = percent_decoded(path);
-  if (!decoded || decoded->find("//") != std::string::npos) return std::nullopt;
+  if (!decoded || decoded->contains("//")) return std::nullopt;
   return encoded_unless(*decoded, is_path_char);
 }
 

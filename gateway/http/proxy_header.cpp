@@ -35,7 +35,7 @@ proxy_header read_text_header(std::string_view bytes) {
   if (words[0] == "UNKNOWN") return header;
   if (words[0] != "TCP4" && words[0] != "TCP6") return {};
   const auto read_address = [&](std::string_view address, std::string_view port) {
-    const bool is_v6 = address.find(':') != std::string_view::npos;
+    const bool is_v6 = address.contains(':');
     return is_v6 == (words[0] == "TCP6") ? read_peer(fmt::format("[{}]:{}", address, port))
                                          : std::nullopt;
   };

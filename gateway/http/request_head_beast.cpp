@@ -75,7 +75,7 @@ class head_parser final : public bh::basic_parser<true> {
 
 // Beast also reports bad_version for a second space before a valid version.
 bool has_space_before_version(std::string_view head) {
-  return head.substr(0, head.find('\r')).find("  HTTP/") != std::string_view::npos;
+  return head.substr(0, head.find('\r')).contains("  HTTP/");
 }
 
 refusal refusal_of(const beast::error_code& error, std::string_view head) {
@@ -96,8 +96,7 @@ std::optional<refusal> check_framing(const request& head) {
   const auto length_count = head.headers.count("Content-Length");
   const auto coding_fields = head.headers.count("Transfer-Encoding");
   if (length_count > 1 || (length_count != 0 && coding_fields != 0)) return refusal::bad_framing;
-  if (length_count == 1 &&
-      head.headers.find("Content-Length")->find(',') != std::string_view::npos) {
+  if (length_count == 1 && head.headers.find("Content-Length")->contains(',')) {
     return refusal::bad_framing;
   }
   if (coding_fields == 0) return std::nullopt;

@@ -111,7 +111,7 @@ bool is_cycle(const fs::path& directory, const fs::path& relative) {
 std::string relative_reference(std::string_view base, std::string_view target) {
   // Clients disagree about the depth of a path with empty segments or dot segments.
   for (const std::string_view segment : {"//", "/./", "/../"}) {
-    if (base.find(segment) != std::string_view::npos) return std::string(target);
+    if (base.contains(segment)) return std::string(target);
   }
   const std::string_view common(base.begin(), std::ranges::mismatch(base, target).in1);
   const std::size_t folder_bytes = common.rfind('/') + 1;

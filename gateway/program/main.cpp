@@ -75,7 +75,7 @@ constexpr int lost_copies = 3;
 // Beside `*`, the named origins stay trusted with the credentials of their visitors.
 gossamer::http::origin_policy policy_for(const std::vector<std::string>& origins) {
   using gossamer::http::origin_policy;
-  if (std::ranges::count(origins, "*") == 0) return origin_policy::list(origins);
+  if (!std::ranges::contains(origins, "*")) return origin_policy::list(origins);
   if (origins.size() == 1) return origin_policy::any();
   return origin_policy::decided_by([origins](std::string_view origin) {
     const bool is_named = std::ranges::any_of(origins, [origin](const std::string& name) {
@@ -120,7 +120,7 @@ std::string url_of(const config::settings& settings, const config::address& addr
   if (address.host.starts_with("unix:")) return address.host;
   auto host = bound.host;
   if (host == "0.0.0.0" || host == "::") host = "127.0.0.1";
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  if (host.contains(':')) host = "[" + host + "]";
   return fmt::format("{}://{}:{}", settings.tls_cert.empty() ? "http" : "https", host, bound.port);
 }
 

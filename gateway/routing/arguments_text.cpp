@@ -72,7 +72,7 @@ std::string canonical_scalar(std::string text) {
   if (text.empty() || (text != "on" && text[0] != '-' && !is_digit(text[0]))) return text;
   std::string json = as_json_scalar(text);
   if (json.starts_with('"')) return text;
-  if (double number = 0; json.find('.') != std::string::npos && json_reader(json).number(number)) {
+  if (double number = 0; json.contains('.') && json_reader(json).number(number)) {
     std::array<char, 80> digits{};  // `as_json_scalar` accepts decimals of at most 40 characters.
     json.assign(digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number,
                                              std::chars_format::fixed)

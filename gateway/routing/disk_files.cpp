@@ -51,8 +51,7 @@ result<unique_fd> open_below(const std::string& directory, std::string_view path
 result<unique_fd> open_place(const file_place& place) {
   const error_code not_found(ENOENT, boost::system::system_category());
   const std::string path = "/" + place.name;
-  if (path.find('\0') != std::string::npos || (path + "/").find("/../") != std::string::npos)
-    return not_found;
+  if (path.contains('\0') || (path + "/").contains("/../")) return not_found;
   if (!place.directory) return open_at(AT_FDCWD, place.name, read_flags);
   for (std::string_view rest = path; rest.size() > 1;) {
     if (is_hidden_name(take_segment(rest))) return not_found;

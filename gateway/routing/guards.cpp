@@ -48,7 +48,7 @@ struct seen_path {
 using scope_chain = boost::container::small_vector<std::uint32_t, 8>;
 
 std::string decoded(std::string_view spelling) {
-  if (spelling.find('%') == std::string_view::npos) return std::string(spelling);
+  if (!spelling.contains('%')) return std::string(spelling);
   return percent_decoded(spelling).value_or(std::string(spelling));
 }
 
@@ -83,8 +83,7 @@ bool resolves(path_reading reading) {
 bool needs_resolving(std::string_view spelling, bool is_rest) {
   const std::string value = "/" + decoded(spelling) + "/";
   if (!is_rest && std::ranges::count(value, '/') > 2) return true;
-  return value.find("//") < value.size() - 2 || value.find("/./") != std::string::npos ||
-         value.find("/../") != std::string::npos;
+  return value.find("//") < value.size() - 2 || value.contains("/./") || value.contains("/../");
 }
 
 /// Rounds a number to a float, and returns its shortest spelling. Other texts stay as they are.

@@ -21,7 +21,7 @@ using kind = step::kind;
 constexpr std::size_t refused_body_bytes_max = 64U << 10U;
 
 void allow_also(std::string& allow, std::string_view name) {
-  if (allow.find(name) != std::string::npos) return;
+  if (allow.contains(name)) return;
   if (!allow.empty()) allow += ", ";
   allow += name;
 }
@@ -35,7 +35,7 @@ void allow_also(std::string& allow, const layer& route) {
 }
 
 bool is_decodable(std::string_view raw) {
-  if (raw.find('%') == std::string_view::npos) return true;
+  if (!raw.contains('%')) return true;
   const auto decoded = percent_decoded(raw);
   return decoded && is_utf8(*decoded);
 }

@@ -59,7 +59,7 @@ bool may_compress(const routed_state& state) {
     return false;
   return !state.answer.shared && is_compressible(field("Content-Type")) &&
          field("Content-Encoding").empty() && field("Content-Length").empty() &&
-         lower_case(field("Cache-Control")).find("no-transform") == std::string::npos;
+         !lower_case(field("Cache-Control")).contains("no-transform");
 }
 
 /// Queues `work` for a compression thread. Returns false if too many bytes wait already, so that
@@ -117,7 +117,7 @@ route_function compression(compression_options options) {
       // A weak tag in If-None-Match shows that the client has stored a compressed answer, so the
       // 304 repeats that tag.
       if (tag.starts_with('"') &&
-          incoming.header("If-None-Match").value_or("").find("W/" + tag) != std::string::npos)
+          incoming.header("If-None-Match").value_or("").contains("W/" + tag))
         answer.headers.set("ETag", "W/" + tag);
     }
     if (!may_compress(*routed_access::state(incoming))) co_return;

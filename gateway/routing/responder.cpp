@@ -135,8 +135,7 @@ responder& responder::header(std::string_view name, std::string_view value) {
 }
 
 responder& responder::type(std::string_view content_type) {
-  const bool is_extension =
-      !content_type.empty() && content_type.find('/') == std::string_view::npos;
+  const bool is_extension = !content_type.empty() && !content_type.contains('/');
   return header("Content-Type",
                 is_extension ? content_type_of("." + std::string(content_type)) : content_type);
 }

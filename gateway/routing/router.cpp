@@ -113,7 +113,7 @@ bool is_pattern(std::string_view path) {
   if (path.ends_with("/*")) path.remove_suffix(1);
   std::string buffer;
   path = with_upper_escapes(path, buffer);
-  if (!is_canonical_path(path) || path.find('*') != std::string_view::npos) return false;
+  if (!is_canonical_path(path) || path.contains('*')) return false;
   while (!path.empty()) {
     const auto segment = take_segment(path);
     if (!segment.starts_with(':')) continue;

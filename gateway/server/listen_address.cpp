@@ -14,8 +14,7 @@ std::optional<address> read_address(std::string_view text) {
   auto host = text.substr(0, colon);
   const bool has_brackets = host.starts_with('[') && host.ends_with(']');
   if (has_brackets) host = host.substr(1, host.size() - 2);
-  if (host.empty() || has_brackets != (host.find(':') != std::string_view::npos))
-    return std::nullopt;
+  if (host.empty() || has_brackets != host.contains(':')) return std::nullopt;
   address endpoint{std::string(host), 0};
   const auto* end = text.data() + text.size();
   const auto [parsed_end, error] = std::from_chars(text.data() + colon + 1, end, endpoint.port);

@@ -45,7 +45,7 @@ bool is_label(std::string_view text, std::size_t size_max) {
 constexpr allowed_values node_name{.words = "up to 64 characters without blanks and slashes",
                                    .accepts = [](std::string_view text) {
                                      return is_label(text, membership::name_bytes_max) &&
-                                            text.find('/') == std::string_view::npos;
+                                            !text.contains('/');
                                    }};
 constexpr allowed_values label{.words = "up to 64 characters without blanks",
                                .accepts = [](std::string_view text) {
@@ -389,7 +389,7 @@ bool is_allowed(const option& entry) {
   const auto fits = [&allowed](std::string_view text) {
     if (allowed.accepts != nullptr) return allowed.accepts(text);
     return allowed.names.front().empty() ||
-           (!text.empty() && std::ranges::count(allowed.names, text) != 0);
+           (!text.empty() && std::ranges::contains(allowed.names, text));
   };
   if (const auto* text = std::get_if<std::string*>(&entry.value)) return fits(**text);
   const auto* list = std::get_if<std::vector<std::string>*>(&entry.value);

@@ -38,7 +38,7 @@ bool read(const std::string& text, std::string& output) {
 // Only a named value loses its capitals, because they matter in a path or an interface's name.
 std::string canonical_text(const std::string& text, const allowed_values& allowed) {
   const std::string name = lower_case(text);
-  return std::ranges::count(allowed.names, std::string_view(name)) != 0 ? name : text;
+  return std::ranges::contains(allowed.names, std::string_view(name)) ? name : text;
 }
 
 }  // namespace
@@ -76,7 +76,7 @@ std::string wrong_value(std::string_view name, const option& entry,
   const char* const units = entry.allowed.words == "bytes"
                                 ? "; the units are B, kB, MB, GB, TB, KiB, MiB, GiB and TiB"
                                 : "; the units are ms, s, min, h and d";
-  const bool has_fraction = takes_unit(entry) && value_text.find('.') != std::string::npos;
+  const bool has_fraction = takes_unit(entry) && value_text.contains('.');
   return fmt::format("{} = '{}': must be {}{}{}", name, value_text, allowed_text(entry),
                      has_fraction ? ", and a whole number of them" : "", has_unit ? units : "");
 }

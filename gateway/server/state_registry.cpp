@@ -34,7 +34,7 @@ std::vector<std::string> missing_names(const cluster_handle& members,
     const auto peer = std::ranges::find(known_members, id.text(), &member::id);
     if (peer == known_members.end()) {
       names.push_back(id.text());
-    } else if (peer->state != member_state::left && std::ranges::count(names, peer->name) == 0) {
+    } else if (peer->state != member_state::left && !std::ranges::contains(names, peer->name)) {
       names.push_back(peer->name);
     }
   }

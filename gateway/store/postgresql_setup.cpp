@@ -194,11 +194,11 @@ std::string plan_migration(postgresql_link& link, bool may_create) {
     missing += create_added_tables() + (is_new ? "" : copy_grants);
   const std::string& functions = inventory.at("functions");
   for (const auto& [key, function] : postgresql_functions()) {
-    if (functions.find(function.name + "=f") != std::string::npos)
+    if (functions.contains(function.name + "=f"))
       throw error(
           fault::denied,
           "permission denied: the role needs EXECUTE on the functions of the schema gossamer");
-    if (functions.find(function.name) == std::string::npos) missing += function.create;
+    if (!functions.contains(function.name)) missing += function.create;
   }
   if (missing.empty()) return {};
   if (inventory.at("creates") != "t")

@@ -55,7 +55,7 @@ bool translate_parameter(const std::string& name, const std::string& value, post
   } else if (name == "sslidentity") {
     refuse_url("has the parameter sslidentity; give PEM files as sslcert and sslkey");
   } else {
-    return std::ranges::count(foreign_parameters, name) != 0;
+    return std::ranges::contains(foreign_parameters, name);
   }
   return true;
 }
@@ -74,7 +74,7 @@ void read_parameters(std::string_view query, std::span<const std::string> known_
     if (equals == no_place)
       refuse_url(fmt::format("has a parameter without a value; {}", escaping_advice));
     const std::string name = decoded_part(pair.substr(0, equals), "the name of a parameter");
-    const bool is_known = std::ranges::count(known_names, name) != 0;
+    const bool is_known = std::ranges::contains(known_names, name);
     const std::string value =
         decoded_part(pair.substr(equals + 1), is_known ? name : "a parameter");
     if (is_known) {

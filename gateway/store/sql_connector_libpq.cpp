@@ -61,7 +61,7 @@ class postgresql_connector final : public sql_connector {
     if (const std::string migration = plan_migration(link, may_create); !migration.empty()) {
       link.execute(migration);
       // Only a new store lacks the table `meta`.
-      if (migration.find("INSERT INTO gossamer.meta") == std::string::npos) has_migrated = true;
+      if (!migration.contains("INSERT INTO gossamer.meta")) has_migrated = true;
     }
     repair_sequence(link);
     if (may_create && connection->facts.samples_payloads) {

@@ -68,7 +68,7 @@ std::vector<std::string> sqlite_paths::warnings() const {
         " has several hard links, and using two of them corrupts it; remove the others");
   struct statfs volume {};
   (void)::statfs(database_.c_str(), &volume);
-  if (std::ranges::count(network_types, static_cast<std::uint32_t>(volume.f_type)) != 0)
+  if (std::ranges::contains(network_types, static_cast<std::uint32_t>(volume.f_type)))
     texts.push_back(database_ +
                     " is on a network file system, and using it from two hosts corrupts it; use a "
                     "local disk or PostgreSQL");

@@ -46,7 +46,7 @@ struct registered_claims {
   /// Returns why the token is for none of the `expected` audiences, or null if it may pass.
   [[nodiscard]] const char* audience_fault(const std::vector<std::string>& expected) const {
     const auto is_expected = [&](const std::string& audience) {
-      return std::ranges::count(expected, audience) != 0;
+      return std::ranges::contains(expected, audience);
     };
     const auto is_other = [&](std::string_view json) {
       json_reader reader(json);

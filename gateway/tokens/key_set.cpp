@@ -22,8 +22,7 @@ failure too_many_keys() {
 
 outcome<std::vector<verifying_key>> keys_in(std::string_view text) {
   const auto document = from_json<boost::json::object>(bare_text(text));
-  if (!document && text.find("-----BEGIN ") != std::string_view::npos)
-    return verifying_key::of_pem(text);
+  if (!document && text.contains("-----BEGIN ")) return verifying_key::of_pem(text);
   const auto* const list = document ? document->if_contains("keys") : nullptr;
   if (list == nullptr || !list->is_array()) {
     return failure{"bad_jwks", R"(is no key set: it must be JSON as {"keys":[...]}, or PEM)"};
@@ -52,8 +51,8 @@ bool is_other_type(std::string_view typ) {
                                                          "statuslist+jwt"};
   constexpr std::string_view prefix = "application/";
   const std::string name = lower_case(typ);
-  return std::ranges::count(other_types,
-                            name.substr(name.starts_with(prefix) ? prefix.size() : 0)) != 0;
+  return std::ranges::contains(other_types,
+                               name.substr(name.starts_with(prefix) ? prefix.size() : 0));
 }
 
 verification unknown_algorithm(std::string name) {

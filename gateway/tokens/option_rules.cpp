@@ -18,7 +18,7 @@ std::optional<std::string> fault_in(const token_options& options, std::string_vi
     }
   }
   if (options.user_claim.empty()) return fmt::format("{}user_claim: must not be empty", prefix);
-  if (std::ranges::count(options.audience, "") != 0)
+  if (std::ranges::contains(options.audience, ""))
     return fmt::format("{}audience: must have no empty text", prefix);
   if (options.jwks.empty()) return std::nullopt;
   const bool is_url = outbound::is_url(options.jwks);

@@ -307,9 +307,7 @@ bool verifying_key::verifies(const algorithm& method, std::string_view input,
 }
 
 bool is_public_key_text(std::string_view text) {
-  const auto contains = [text](std::string_view part) {
-    return text.find(part) != std::string_view::npos;
-  };
+  const auto contains = [text](std::string_view part) { return text.contains(part); };
   if (contains(" PUBLIC KEY-----") || contains(" CERTIFICATE-----")) return true;
   if (contains(R"("kty")") && (contains(R"("n")") || contains(R"("x")")) && !contains(R"("d")"))
     return true;

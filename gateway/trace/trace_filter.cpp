@@ -80,7 +80,7 @@ bool trace_filter::matches(const trace_note& note) const {
     if (detail != nullptr && detail->is_string() && detail->get_string() == *key) return true;
   }
   return note.socket.empty() ? matches_rooms(note.rooms)
-                             : !room.empty() && std::ranges::count(note.rooms, room) != 0;
+                             : !room.empty() && std::ranges::contains(note.rooms, room);
 }
 
 boost::json::object fields_of(const trace_note& note) {

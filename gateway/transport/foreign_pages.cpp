@@ -29,7 +29,7 @@ bool is_foreign(const http::request& head, const engineio::request& parameters,
     return site == "cross-site" || site == "same-site";
   }
   // Sandboxed pages of any site share the origin `null`.
-  if (origin->find("://") == std::string_view::npos) return true;
+  if (!origin->contains("://")) return true;
   return !is_origin_of(*origin, head.header("host").value_or("")) &&
          !is_origin_of(*origin, head.header("x-forwarded-host").value_or("")) &&
          !(cors && cors->trusts(*origin));

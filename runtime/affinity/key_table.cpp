@@ -47,7 +47,7 @@ std::optional<node_id> key_table::holder_of(const std::string& key) const {
 std::vector<std::string> key_table::keys_of(const node_id& node) const {
   std::vector<std::string> keys;
   for (const auto& [key, records] : records_) {
-    if (std::ranges::count(records, node, &record::node) != 0) keys.push_back(key);
+    if (std::ranges::contains(records, node, &record::node)) keys.push_back(key);
   }
   return keys;
 }

@@ -26,7 +26,7 @@ account_id address_account(std::span<const std::uint8_t> address) {
 }
 
 account_id address_account(std::string_view address) {
-  const bool is_ipv6 = address.find(':') != std::string_view::npos;
+  const bool is_ipv6 = address.contains(':');
   std::array<std::uint8_t, 16> octets{};
   if (::inet_pton(is_ipv6 ? AF_INET6 : AF_INET, std::string(address).c_str(), octets.data()) != 1)
     return {};

@@ -18,13 +18,13 @@ std::span<const std::uint8_t> unmapped(std::span<const std::uint8_t> ip) {
 }
 
 bool is_written_as_v6(std::string_view text) {
-  return text.find(':') != std::string_view::npos;
+  return text.contains(':');
 }
 
 }  // namespace
 
 std::optional<ip_bytes> parse_ip(std::string_view text) {
-  if (text.find('\0') != std::string_view::npos) return std::nullopt;
+  if (text.contains('\0')) return std::nullopt;
   const bool is_v6 = is_written_as_v6(text);
   ip_bytes ip = mapped_network;
   std::uint8_t* const output = ip.data() + (is_v6 ? 0 : mapped_prefix_bytes);

@@ -16,7 +16,7 @@ namespace {
 bool is_command(const bytes& record) {
   static const std::array types{type_of(sockets_join{}), type_of(sockets_leave{}),
                                 type_of(sockets_disconnect{}), type_of(sockets_close{})};
-  return std::ranges::count(types, static_cast<std::uint8_t>(record.view().front())) != 0;
+  return std::ranges::contains(types, static_cast<std::uint8_t>(record.view().front()));
 }
 
 }  // namespace

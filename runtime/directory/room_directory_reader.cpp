@@ -97,7 +97,7 @@ void room_directory::on(const update& incoming, peer& peer_state, time_point now
   if (reads.is_complete) reads.retry_at = now + settings_.ask_retry;
   const bool is_awaited = incoming.ask || reads.applied - reads.acked >= settings_.in_flight / 4;
   const bool has_join =
-      reads.choice.filters() && std::ranges::count(incoming.ops, op_kind::room_on, &op::kind) != 0;
+      reads.choice.filters() && std::ranges::contains(incoming.ops, op_kind::room_on, &op::kind);
   const bool is_expected = has_join || incoming.more || peer_state.identity.awaits_all_acks;
   progressed(peer_state, now, is_awaited ? now : is_expected ? now + settings_.ack_delay : never);
   reads.can_defer |= incoming.can_defer && settings_.chooses_filtering;

@@ -56,7 +56,7 @@ void shard_ownership::set_roster(const cluster::roster& members, time_point now)
   change_view(now);
   // A member that was wrongly taken for dead does not know that this node has taken its shards.
   for (const node_id& id : other_providers()) {
-    if (has_merged && std::ranges::count(old_providers, id) == 0)
+    if (has_merged && !std::ranges::contains(old_providers, id))
       announce_served(id, /*includes_target_shards=*/true);
   }
 }

@@ -16,7 +16,7 @@ namespace {
 constexpr double memory_unlimited = 1e18;
 
 bool lists(const std::string& list, const std::string& item) {
-  return ("," + list + ",").find("," + item + ",") != std::string::npos;
+  return ("," + list + ",").contains("," + item + ",");
 }
 
 /// Returns the positive numbers at the beginning of a file. It stops at `max` or -1, which mean

@@ -96,7 +96,7 @@ void swim::probe_absent(time_point now) {
   for (const node_id& id : table_.gone()) {
     const member& peer = *table_.find(id);
     const bool is_expected = peer.state == status::dead && now - peer.since < settings_.hold_time;
-    if (is_expected && std::ranges::count(absent, peer.record.endpoint) == 0)
+    if (is_expected && !std::ranges::contains(absent, peer.record.endpoint))
       absent.push_back(peer.record.endpoint);
   }
   std::erase_if(absent, [this](const address& endpoint) {
@@ -118,7 +118,7 @@ void swim::probe_absent(time_point now) {
 void swim::offer_to_random_seed(time_point now) {
   std::vector<address> unknown;
   for (const address& seed : settings_.seeds) {
-    if (std::ranges::count(refusing_seeds_, seed) != 0) continue;
+    if (std::ranges::contains(refusing_seeds_, seed)) continue;
     const member* holder = table_.holder(seed);
     if (seed != self_.endpoint && (holder == nullptr || !holder->is_live()))
       unknown.push_back(seed);
@@ -143,11 +143,11 @@ void swim::run_join(time_point now) {
 
 actions swim::connection_refused(time_point now, const address& endpoint) {
   const auto is_untried = [this](const address& seed) {
-    return seed != self_.endpoint && std::ranges::count(refusing_seeds_, seed) == 0;
+    return seed != self_.endpoint && !std::ranges::contains(refusing_seeds_, seed);
   };
   if (member* const peer = table_.holder(endpoint)) peer->refuses = true;
   const bool joins = running_ && !joined_ && table_.live().empty();
-  if (joins && is_untried(endpoint) && std::ranges::count(settings_.seeds, endpoint) != 0) {
+  if (joins && is_untried(endpoint) && std::ranges::contains(settings_.seeds, endpoint)) {
     refusing_seeds_.push_back(endpoint);
     follows_refusal_ = std::ranges::any_of(settings_.seeds, is_untried);
     if (follows_refusal_) join_at_ = now;

@@ -17,7 +17,7 @@ constexpr std::size_t interface_name_bytes_max = 15;  // This is Linux's limit.
 
 /// An address without a prefix length is no range here, because it is advertised as it is.
 std::optional<ip_range> range_in(std::string_view text) {
-  return text.find('/') == std::string_view::npos ? std::nullopt : ip_range::parse(text);
+  return !text.contains('/') ? std::nullopt : ip_range::parse(text);
 }
 
 /// Keeps the candidates at which other machines may reach a socket that is bound to `bound`, and
@@ -61,7 +61,7 @@ bool is_address_selector(std::string_view option) {
 
 std::vector<address> suggested_by_seeds(const address& bound, const machine_addresses& machine) {
   const auto is_default = [&](const address& candidate) {
-    return std::ranges::count(machine.on_default_routes, candidate.ip, &address::ip) != 0;
+    return std::ranges::contains(machine.on_default_routes, candidate.ip, &address::ip);
   };
   std::vector<address> sources = reachable(bound, machine.toward_seeds);
   std::stable_partition(sources.begin(), sources.end(), is_default);
@@ -71,7 +71,7 @@ std::vector<address> suggested_by_seeds(const address& bound, const machine_addr
   sources = machine.among_seeds;
   std::erase_if(sources, [&](const address& seed) {
     return is_default(seed) ||
-           std::ranges::count(machine.interfaces, seed, &machine_addresses::assignment::ip) == 0;
+           !std::ranges::contains(machine.interfaces, seed, &machine_addresses::assignment::ip);
   });
   return reachable(bound, std::move(sources));
 }

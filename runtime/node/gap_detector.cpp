@@ -78,7 +78,7 @@ cluster::cursor_answer gap_detector::answer(const node_id& sender,
     if (event->last_serial <= query.after) break;
     const bool was_early = std::max(event->first_serial, query.after + 1) <= through;
     const bool was_sent =
-        std::ranges::count(event->targets, static_cast<std::uint32_t>(sender.low)) != 0;
+        std::ranges::contains(event->targets, static_cast<std::uint32_t>(sender.low));
     lacks_events = (was_early || !was_sent) && rooms.contains(event->room);
   }
   return {query.nsp, query.number, lacks_events,
@@ -125,7 +125,7 @@ void gap_detector::report_skipped(time_point now, const node_id& target) {
   if (forgotten_until_ >= since) latest[0] = forgotten_until_;
   for (auto event = filtered_.rbegin(); event != filtered_.rend() && event->issued_at >= since;
        ++event) {
-    if (std::ranges::count(event->targets, static_cast<std::uint32_t>(target.low)) == 0)
+    if (!std::ranges::contains(event->targets, static_cast<std::uint32_t>(target.low)))
       latest.try_emplace(event->room, event->issued_at);
   }
   if (latest.empty()) return;
@@ -156,7 +156,7 @@ bool gap_detector::had_joined(time_point now, const node_id& sender,
 
 /// Reports the gap of an ended source only once, although each member may pass on the same end.
 void gap_detector::report_ended(const node_id& source) {
-  if (std::ranges::count(ended_, source) != 0) return;
+  if (std::ranges::contains(ended_, source)) return;
   if (ended_.size() == ended_max) ended_.pop_front();
   ended_.push_back(source);
   report(source, gap_cause::unreachable);

@@ -92,7 +92,7 @@ std::optional<std::vector<node_id>> interest_confirmations::lacking(time_point n
   std::vector<node_id> ids;
   for (const auto& [id, peer] : directory_.peers()) {
     if (peer.has(*waiter.head)) continue;
-    if (has_time && !exchange_.is_held(id) && std::ranges::count(waiter.skipped, id) == 0)
+    if (has_time && !exchange_.is_held(id) && !std::ranges::contains(waiter.skipped, id))
       return std::nullopt;
     ids.push_back(id);
   }

@@ -19,7 +19,7 @@ bool metadata_publisher::set_final_unsent(const cluster::exchange& links,
   unsent_check_at_ = time_point::max();
   auto unsent = links.unreached(unsent_named_max / 2);
   for (const node_id& id : unconfirmed) {
-    if (std::ranges::count(unsent, id) == 0) unsent.push_back(id);
+    if (!std::ranges::contains(unsent, id)) unsent.push_back(id);
   }
   return std::exchange(unsent_, unsent) != unsent;
 }

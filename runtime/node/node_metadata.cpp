@@ -86,7 +86,7 @@ std::string as_replacement(std::string_view version) {
 }
 
 bool is_replacement(std::string_view metadata) {
-  return metadata.find(replacement_key) != std::string_view::npos;
+  return metadata.contains(replacement_key);
 }
 
 std::string_view version_in(std::string_view metadata) {
@@ -106,7 +106,7 @@ bool has_unsent(std::string_view metadata) {
 
 bool has_unsent_for(std::string_view metadata, const node_id& peer_id) {
   const std::string_view short_ids = value_in(metadata, unsent_key);
-  return short_ids == all_members || short_ids.find(short_id(peer_id)) != std::string_view::npos;
+  return short_ids == all_members || short_ids.contains(short_id(peer_id));
 }
 
 }  // namespace gossamer::node

@@ -49,14 +49,14 @@ struct server_mark {
 /// counts towards no minimum, gets no requests, and makes no other node unready.
 inline constexpr std::string_view emitter_metadata = " emitter";
 [[nodiscard]] inline bool only_emits(const membership::member_record& member) {
-  return member.metadata.find(emitter_metadata) != std::string::npos;
+  return member.metadata.contains(emitter_metadata);
 }
 
 /// Follows the `version` of a full member that has no port for clients. The others then expect it
 /// to take no share of the clients.
 inline constexpr std::string_view clientless_metadata = " clientless";
 [[nodiscard]] inline bool is_clientless(const membership::member_record& member) {
-  return member.metadata.find(clientless_metadata) != std::string::npos;
+  return member.metadata.contains(clientless_metadata);
 }
 
 }  // namespace gossamer::node

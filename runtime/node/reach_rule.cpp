@@ -70,7 +70,7 @@ void reach_rule::set_seeds(std::vector<address> seeds, bool has_lookup) {
   remote_seeds_ = seeds_;
   std::erase_if(remote_seeds_, [this](const address& seed) { return !is_on_other_host(seed); });
   std::erase_if(balanced_seeds_, [this](const address& seed) {
-    return std::ranges::count(remote_seeds_, seed) == 0;
+    return !std::ranges::contains(remote_seeds_, seed);
   });
   has_had_remote_seed_ |= !remote_seeds_.empty();
 }
@@ -118,7 +118,7 @@ void reach_rule::check_address(time_point now) {
 void reach_rule::follow_seeds() {
   if (option_ != "auto" || !listens_everywhere()) return;
   const auto choices = net::suggested_by_seeds(bound_, machine_.survey(seeds_));
-  if (!choices.empty() && std::ranges::count(choices, advertised_) == 0)
+  if (!choices.empty() && !std::ranges::contains(choices, advertised_))
     move_to(choices.front(), log_level::info, "the latter leads to its seeds");
 }
 
@@ -130,8 +130,8 @@ void reach_rule::move_to(const address& endpoint, log_level level, std::string_v
 }
 
 void reach_rule::dial_answered(const address& endpoint, const address& peer, time_point now) {
-  if (endpoint == peer || std::ranges::count(remote_seeds_, endpoint) == 0) return;
-  if (std::ranges::count(balanced_seeds_, endpoint) == 0) balanced_seeds_.push_back(endpoint);
+  if (endpoint == peer || !std::ranges::contains(remote_seeds_, endpoint)) return;
+  if (!std::ranges::contains(balanced_seeds_, endpoint)) balanced_seeds_.push_back(endpoint);
   if (!is_isolated_ || is_on_other_host(peer)) {
     return_count_ = 0;
     return;
@@ -145,9 +145,9 @@ void reach_rule::dial_answered(const address& endpoint, const address& peer, tim
 // that has never answered may be another part of the cluster behind a firewall.
 void reach_rule::dial_failed(const address& endpoint, bool is_known, error_code error,
                              std::string_view reason, time_point now) {
-  if (now < started_at_ + start_grace || std::ranges::count(remote_seeds_, endpoint) == 0) return;
+  if (now < started_at_ + start_grace || !std::ranges::contains(remote_seeds_, endpoint)) return;
   const bool seems_stopped = is_known || error == boost::system::errc::connection_refused ||
-                             std::ranges::count(balanced_seeds_, endpoint) != 0;
+                             std::ranges::contains(balanced_seeds_, endpoint);
   if (!is_isolated_ && seems_stopped) return;
   if (!log_limiter_.allows(endpoint.text(), now)) return;
   effects_.lines.push_back(

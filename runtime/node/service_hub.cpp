@@ -49,7 +49,7 @@ cluster::service* service_hub::find(const std::string& name) const {
 
 void service_hub::ended_holding(const node_id& peer_id) {
   constexpr std::size_t count_max = 64;
-  if (std::ranges::count(ended_holding_, peer_id) != 0) return;
+  if (std::ranges::contains(ended_holding_, peer_id)) return;
   if (ended_holding_.size() == count_max) ended_holding_.erase(ended_holding_.begin());
   ended_holding_.push_back(peer_id);
   is_stale_ = true;
@@ -162,7 +162,7 @@ void service_hub::update_quorum() {
     if (only_emits(member->record)) continue;
     const node_id& id = member->record.id;
     const auto tunnel_entry = tunnels_.find(id);
-    if (is_linked(id) || (!core_.exchange().is_held(id) && std::ranges::count(silent, id) == 0) ||
+    if (is_linked(id) || (!core_.exchange().is_held(id) && !std::ranges::contains(silent, id)) ||
         (tunnel_entry != tunnels_.end() &&
          tunnel_entry->second.stream.heard_at() > now_ - silence_max_))
       names.insert(member->record.name);

@@ -74,7 +74,7 @@ bool target_selector::add_unheard(time_point now, std::vector<node_id>& targets)
     silent_ = exchange_.silent_since(now - silent_after_);
   }
   for (const node_id& id : silent_) {
-    if (exchange_.is_silent_since(id, now - silent_after_) && std::ranges::count(targets, id) == 0)
+    if (exchange_.is_silent_since(id, now - silent_after_) && !std::ranges::contains(targets, id))
       targets.push_back(id);
   }
   const bool is_filtered = targets.size() < swim_.live().size();

@@ -118,7 +118,7 @@ void cursor_table::set_roster(const cluster::roster& members, time_point now) {
 void cursor_table::close_unanswered(const node_id& origin) {
   if (roster_.find(origin) != nullptr) return;
   const bool has_gone = gone_since_.contains(origin);
-  const bool held_events = std::ranges::count(roster_.ended_holding, origin) != 0;
+  const bool held_events = std::ranges::contains(roster_.ended_holding, origin);
   if (!has_gone && !held_events && !std::ranges::binary_search(roster_.given_up, origin)) return;
   review(origin, [&](const cursor_place& place) {
     if (held_events || place.had_later || last_serials_.at(origin) > place.through)
@@ -163,8 +163,7 @@ cursor_list cursor_table::open(const std::string& nsp, const offered_session& se
   }
   const std::size_t count_max = cursors.size() + unknown_origins_max;
   for (const cursor_place& place : carried) {
-    const bool is_cut =
-        std::ranges::count(cuts.source_cuts, place.origin, &origin_cut::origin) != 0;
+    const bool is_cut = std::ranges::contains(cuts.source_cuts, place.origin, &origin_cut::origin);
     if (!is_cut && cursors.size() < count_max) add(place);
   }
   return cursors;

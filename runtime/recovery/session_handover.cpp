@@ -289,7 +289,7 @@ bool session_handover::may_begin(const transfer& handover, time_point now) {
   }
   const auto is_left_out = [&](const node_id& id) {
     return id != uncounted_origin_ && needs_barrier(handover, id) &&
-           std::ranges::count(handover.origins, id) == 0;
+           !std::ranges::contains(handover.origins, id);
   };
   return handover.peer_supports_cursors && std::ranges::none_of(own_origins, is_left_out) &&
          now >=
@@ -332,7 +332,7 @@ std::vector<origin_cut> session_handover::cut_at_source(transfer& handover) {
         handover.stamps.try_emplace(id, handover.stamps.at(roster_.self)).second;
     if (is_missing && id == uncounted_origin_) continue;  // The target does not hear this origin.
     cuts.push_back({id, handover.serials[id], !is_missing});
-    if (is_missing && roster_.find(id) != nullptr && std::ranges::count(handover.origins, id) != 0)
+    if (is_missing && roster_.find(id) != nullptr && std::ranges::contains(handover.origins, id))
       silent_.insert(id);
   }
   return cuts;
@@ -496,7 +496,7 @@ void session_handover::on(const node_id& sender, transfer_committed& message, ti
   } else {
     // Release 0.3 does not say what it has had from absent members.
     for (const node_id& id : roster_.absent)
-      handover.cuts.push_back({id, 0, std::ranges::count(handover.origins, id) != 0});
+      handover.cuts.push_back({id, 0, std::ranges::contains(handover.origins, id)});
   }
   for (const origin_cut& cut : handover.cuts) {
     if (!cut.has_barrier && !needs_barrier(handover, cut.origin))
@@ -524,7 +524,7 @@ void session_handover::install_if_ready(transfers::iterator incoming, time_point
   // A member that the source did not know may have broadcast before it met this node.
   for (const auto& peer : roster_.peers) {
     if (handover.peer_supports_cursors && peer.first_serial != 0 &&
-        std::ranges::count(handover.cuts, peer.id, &origin_cut::origin) == 0)
+        !std::ranges::contains(handover.cuts, peer.id, &origin_cut::origin))
       handover.cuts.push_back({peer.id, 0, /*has_barrier=*/false});
   }
   // If the source does not hear the origin without serials, all its events here are new to the

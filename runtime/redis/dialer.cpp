@@ -45,7 +45,7 @@ void server_facts::learn(std::string_view command, const reply& answer) {
     is_replica = names_replica(values[0]);
     is_sentinel = values[0] == "sentinel";
   } else if (command == "CLUSTER") {
-    is_cluster = values[0].find("cluster_state:") != std::string_view::npos;
+    is_cluster = values[0].contains("cluster_state:");
   } else {
     const auto after = [text = values[0]](std::string_view key) {
       const auto offset = text.find(key);
@@ -103,7 +103,7 @@ dialer::step dialer::resolved(const std::vector<std::string>& addresses) {
   auto& candidates = resolves_sentinel_ ? sentinels_ : servers_;
   const auto& name = location_.server_name.empty() ? resolving_.host : location_.server_name;
   for (const auto& ip : addresses) {
-    const int family = ip.find(':') == std::string::npos ? 4 : 6;
+    const int family = !ip.contains(':') ? 4 : 6;
     if (resolving_.is_name() && location_.family != 0 && location_.family != family) continue;
     const endpoint address{ip, resolving_.port, resolving_.is_path};
     if (resolves_sentinel_ || address != avoided_) {

@@ -117,7 +117,7 @@ void shard_replication::doubt_terms() {
 // Stops relying on a peer that has gone, or whose messages may be lost.
 void shard_replication::forget(const node_id& peer_id) {
   for (const shard_index i : all_shards) {
-    if (std::ranges::count(shards_[i].replicas, peer_id) != 0) end_term(i);
+    if (std::ranges::contains(shards_[i].replicas, peer_id)) end_term(i);
     if (shards_[i].served_at.owner == peer_id) set_route(i, {peer_id, 0});
   }
   if (!is_provider(peer_id)) uninformed_.erase(peer_id);
@@ -475,7 +475,7 @@ std::size_t shard_replication::missing_count() const {
   return static_cast<std::size_t>(std::ranges::count_if(all_shards, [this](shard_index i) {
     const std::uint64_t term = route_of(i).term;
     return term == 0 || (shards_[i].own_copy.term != term &&
-                         std::ranges::count(placement_.holders_of(i), roster_.self) != 0);
+                         std::ranges::contains(placement_.holders_of(i), roster_.self));
   }));
 }
 

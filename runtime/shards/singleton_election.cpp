@@ -275,10 +275,10 @@ bool singleton_election::is_offered_here(const std::string& name) const {
 }
 
 bool singleton_election::is_vacant(const node_id& id, const std::string& name) const {
-  if (id == roster_.self) return std::ranges::count(vacant_names_, name) != 0;
+  if (id == roster_.self) return std::ranges::contains(vacant_names_, name);
   const auto entry = peers_.find(id);
   return entry != peers_.end() && entry->second.status &&
-         std::ranges::count(entry->second.status->vacant_names, name) != 0;
+         std::ranges::contains(entry->second.status->vacant_names, name);
 }
 
 bool singleton_election::is_offered(const std::string& name, node_stage stage_max) const {

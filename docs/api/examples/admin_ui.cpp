@@ -54,7 +54,7 @@ TEST_F(ApiAdminUi, TracesOnlyTheShownFields) {
   // end
   client admin(io.listen_ops({.host = "127.0.0.1", .port = 0}).value().port, login);
   const client ada(io);
-  ASSERT_TRUE(eventually([&] { return admin.hears().find(ada.id) != std::string::npos; }));
+  ASSERT_TRUE(eventually([&] { return admin.hears().contains(ada.id); }));
   ada.emit(R"(["order",{"item":"tea","card":"4111"}])");
   EXPECT_THAT(next_named(admin, "event_received"),
               HasSubstr(R"(["order",{"item":"tea","card":"[hidden]"}])"));

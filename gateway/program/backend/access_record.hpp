@@ -26,7 +26,7 @@ struct access_record {
   std::optional<names> given_back{};
 
   [[nodiscard]] bool was_given_back(std::string_view room) const {
-    return given_back && std::ranges::count(*given_back, room) != 0;
+    return given_back && std::ranges::contains(*given_back, room);
   }
   [[nodiscard]] backend::removed_rooms& removed() {
     return removed_rooms ? *removed_rooms : removed_rooms.emplace();

@@ -231,7 +231,7 @@ task<std::optional<denial>> refresh(context& app, socket client, std::string tok
   show_presence(app, client);
   names gained_rooms = plan.rooms_to_join;
   std::erase_if(gained_rooms, [&attempt](const std::string& room) {
-    return is_user_room(room) || std::ranges::count(attempt.facts().current_rooms, room) != 0;
+    return is_user_room(room) || std::ranges::contains(attempt.facts().current_rooms, room);
   });
   if (!gained_rooms.empty()) note_access(app, client, "joined", "refresh", std::move(gained_rooms));
   watch_expiry(app, client);

@@ -122,7 +122,7 @@ task<std::string> answer_when_applied(context& app, std::span<const command> com
   applied_commands summary;
   if (const command concerned = concerned_by(app, commands); !concerned.selects_nobody()) {
     const broadcast_operator selected = selection_of(app.io, concerned);
-    const bool joins = std::ranges::count(commands, route::join, &command::op) != 0;
+    const bool joins = std::ranges::contains(commands, route::join, &command::op);
     auto confirming = joins ? selected.when_published() : selected.when_applied();
     summary = co_await confirming;
   }
@@ -135,9 +135,9 @@ task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
   auto confirming = app.io.sockets().all().timeout(timeout).when_applied();
   applied_commands summary = co_await confirming;
   for (const auto& name : unconfirmed) {
-    if (std::ranges::count(summary.gone, name) != 0) continue;
+    if (std::ranges::contains(summary.gone, name)) continue;
     summary.complete = false;
-    if (std::ranges::count(summary.missing, name) == 0) summary.missing.push_back(name);
+    if (!std::ranges::contains(summary.missing, name)) summary.missing.push_back(name);
   }
   co_return with_completeness(object_writer().add("ok", true), summary);
 }

@@ -86,7 +86,7 @@ join_rule rule_for(std::string_view room, const permissions& allowed,
   }
   // A name without a colon could be the room of another socket's id, so no pattern or hook opens
   // it.
-  if (room.find(':') == std::string_view::npos) return join_rule::forbidden;
+  if (!room.contains(':')) return join_rule::forbidden;
   return matches_room(open_rooms, room) || matches_room(allowed.join, room)
              ? join_rule::allowed
              : join_rule::up_to_the_hook;

@@ -39,7 +39,7 @@ struct idempotency_keys::cluster_view {
     });
     nodes_count = std::max<std::size_t>(1, members.size());
     // The releases before 0.4 all give this version.
-    const bool has_old = std::ranges::count(members, "0.1.0", &member::version) != 0;
+    const bool has_old = std::ranges::contains(members, "0.1.0", &member::version);
     if (has_old_nodes) std::fill(is_old_table_empty.begin(), is_old_table_empty.end(), false);
     has_old_nodes = has_old;
   }

@@ -24,7 +24,7 @@ task<> close_barred_members(context_ptr app, std::string user_room, std::string 
       app->io.local().to(user_room).fetch_sockets(fetch_options{.with_handshakes = false});
   const found_sockets members = co_await fetching;
   for (const remote_socket& remote : members) {
-    if (std::ranges::count(remote.rooms(), room) == 0) continue;
+    if (!std::ranges::contains(remote.rooms(), room)) continue;
     const socket client(remote.ref());
     (void)client.post([app, client, room] {
       if (!is_in(client, room) || !is_barred(*app, client, room)) return;

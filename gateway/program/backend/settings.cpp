@@ -51,7 +51,7 @@ std::vector<std::string> load(const secret_source& source, Decode decode) try {
   std::vector<std::string> loaded_secrets;
   if (!source.file.empty()) {
     std::string content = read_text_file(source.file);
-    if (content.find('\n') == std::string::npos) std::ranges::replace(content, '\r', '\n');
+    if (!content.contains('\n')) std::ranges::replace(content, '\r', '\n');
     std::istringstream lines(content);
     int number = 1;
     for (std::string line; std::getline(lines, line); ++number) {
@@ -120,10 +120,10 @@ token_options settings::token_rules(std::vector<std::string> token_secrets, logg
 // A room's name may have blanks, so the rule is read from its end.
 std::optional<history_rule> read_history_rule(std::string_view text) {
   history_rule rule;
-  for (text = stripped(text); text.find(' ') != std::string_view::npos;
+  for (text = stripped(text); text.contains(' ');
        text = stripped(text.substr(0, text.rfind(' ')))) {
     const std::string_view word = text.substr(text.rfind(' ') + 1);
-    if (word.find('=') == std::string_view::npos) break;
+    if (!word.contains('=')) break;
     const std::string_view value =
         lower_case(word).ends_with("=unlimited") ? "0" : word.substr(word.find('=') + 1);
     if (const auto size = read_plain_count(value);
@@ -152,7 +152,7 @@ bool is_static_header(std::string_view line) {
   if (colon == 0 || colon == std::string_view::npos) return false;
   const std::string name = lower_case(line.substr(0, colon));
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos &&
-         std::ranges::count(reserved, name) == 0 && !stripped(line.substr(colon + 1)).empty() &&
+         !std::ranges::contains(reserved, name) && !stripped(line.substr(colon + 1)).empty() &&
          std::ranges::all_of(line, is_printable);
 }
 

@@ -42,8 +42,7 @@ bool are_readable(const args_view& items) {
 /// Returns the text of the first item if that is a string. `decoded` holds a text that had escapes.
 std::optional<std::string_view> first_string_of(const args_view& items, std::string& decoded) {
   const std::string_view json = items.raw(0);
-  if (json.starts_with('"') && json.find('\\') == std::string_view::npos)
-    return json.substr(1, json.size() - 2);
+  if (json.starts_with('"') && !json.contains('\\')) return json.substr(1, json.size() - 2);
   auto text = items.get<std::string>(0);
   if (!text) return std::nullopt;
   return decoded = std::move(*text);

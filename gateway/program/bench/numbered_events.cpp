@@ -79,7 +79,7 @@ bool numbered_events::is_intact(const packet& incoming, std::string_view after_s
   const auto name = sent.substr(1, (room_offset_ != 0 ? room_offset_ : stamp_offset_) - 3);
   // A server may escape an event name that is not ASCII, so a name with escapes is accepted.
   return incoming.is_ack || stripped(incoming.json.substr(1)).starts_with(name) ||
-         incoming.json.find("\\u") != std::string_view::npos;
+         incoming.json.contains("\\u");
 }
 
 void numbered_events::on_packet(client& participant, const packet& incoming) {

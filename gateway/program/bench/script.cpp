@@ -54,7 +54,7 @@ class script_reader {
   /// Refuses a table that has any other key than these.
   void allow(const toml::table& table, std::initializer_list<std::string_view> keys) const {
     for (const auto& [key, value] : table) {
-      if (std::ranges::count(keys, key.str()) != 0) continue;
+      if (std::ranges::contains(keys, key.str())) continue;
       refuse(value,
              fmt::format("unknown key '{}': here may stand {}", key.str(), fmt::join(keys, ", ")));
     }
@@ -132,7 +132,7 @@ class script_reader {
     const auto name = table[verb].value<std::string>();
     if (!name) refuse(table, fmt::format("{} takes the name of an event, in quotes", verb));
     json::array event{checked(*table.get(verb))};
-    if (!emits && name->find("${") != std::string::npos) {
+    if (!emits && name->contains("${")) {
       refuse(table, "the name of an expected event has no variables");
     }
     if (const auto* const args = table.get("args")) {

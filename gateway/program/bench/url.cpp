@@ -44,7 +44,7 @@ std::string_view read_authority(std::string_view text, url& location) {
 }  // namespace
 
 std::string url::authority() const {
-  const auto name = host.find(':') == std::string::npos ? host : "[" + host + "]";
+  const auto name = !host.contains(':') ? host : "[" + host + "]";
   return port == (is_secure ? 443 : 80) ? name : fmt::format("{}:{}", name, port);
 }
 

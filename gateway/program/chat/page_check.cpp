@@ -26,7 +26,7 @@ bool is_domain_name(std::string_view host) {
 
 void refuse_other_pages(gossamer::options& options, std::span<const std::string> hosts,
                         std::span<const std::string> allowed_origins) {
-  if (std::ranges::count(allowed_origins, "*") != 0) return;
+  if (std::ranges::contains(allowed_origins, "*")) return;
   const bool is_local = std::ranges::all_of(hosts, is_loopback) && options.trusted_proxies.empty();
   options.allow_request = [is_local,
                            origins = std::vector(allowed_origins.begin(), allowed_origins.end()),

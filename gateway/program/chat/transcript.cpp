@@ -98,7 +98,7 @@ gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::sock
                                                                   std::string room) const {
   // A session from an older node begins to read the history of all its rooms here.
   const auto rooms = client.rooms();
-  if (std::ranges::count(rooms, with_history) == 0) {
+  if (!std::ranges::contains(rooms, with_history)) {
     client.join(with_history);
     for (const std::string& joined_room : rooms) {
       if (joined_room.starts_with(members_of("")) && joined_room != members_of(room))
@@ -108,7 +108,7 @@ gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::sock
   const gossamer::history_room log = past_.of(readers_of(room));
   auto reading = log.last(history_max);
   const auto page = co_await reading;
-  if (std::ranges::count(client.rooms(), members_of(room)) != 0) {
+  if (std::ranges::contains(client.rooms(), members_of(room))) {
     client.join(readers_of(room));
     // A socket that reads the room already must not jump over deletions, which the page lacks.
     const bool keeps_position = io_.has_store() && log.position_of(client);

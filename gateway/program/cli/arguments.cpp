@@ -17,8 +17,7 @@ class verbatim_formatter final : public CLI::Formatter {
   std::string make_help(const CLI::App* command, std::string name,
                         CLI::AppFormatMode mode) const override {
     const std::string usage = make_usage(command, name);
-    if (usage.find("Usage:") != std::string::npos)
-      return Formatter::make_help(command, std::move(name), mode);
+    if (usage.contains("Usage:")) return Formatter::make_help(command, std::move(name), mode);
     return fmt::format("{}\nUsage: {}\n{}{}{}{}", command->get_description(),
                        usage.substr(1, usage.find('\n', 1) - 1), make_positionals(command),
                        make_groups(command, mode), make_subcommands(command, mode),

@@ -170,8 +170,7 @@ class bench_arguments {
       options_.capacity.emplace();
       rest = rest.subspan(1);
     }
-    const bool is_left_out =
-        options_.capacity && !rest.empty() && rest[0].find(':') != std::string::npos;
+    const bool is_left_out = options_.capacity && !rest.empty() && rest[0].contains(':');
     if (rest.size() < (is_left_out ? 1 : 2)) {
       throw std::invalid_argument(
           "give a scenario and a URL, as: gossamer bench echo http://127.0.0.1:3000");

@@ -206,8 +206,7 @@ std::string address_of_host(const std::string& host, const char* flag) {
   for (const auto& address : *addresses)
     texts.push_back(http::peer_address::from(address.get(), address.size).ip());
   return std::ranges::min(texts, {}, [](const std::string& text) {
-    return std::pair(text.starts_with("127.") || text == "::1",
-                     text.find(':') != std::string::npos);
+    return std::pair(text.starts_with("127.") || text == "::1", text.contains(':'));
   });
 }
 

@@ -23,7 +23,7 @@ namespace {
 
 const compat_row* row_of(std::span<const compat_row> rows, std::string_view name) {
   const auto found = std::ranges::find_if(
-      rows, [name](const compat_row& row) { return std::ranges::count(row.names, name) != 0; });
+      rows, [name](const compat_row& row) { return std::ranges::contains(row.names, name); });
   return found == rows.end() ? nullptr : &*found;
 }
 
@@ -72,7 +72,7 @@ std::vector<comparison> compare_packages(const boost::json::object& package) {
       if (const auto* const row = row_of(package_rows(), name)) {
         comparisons.push_back(as_compared(name, *row));
         if (is_too_old(version, *row)) comparisons.back().state = "missing";
-      } else if (std::string_view(name).find("socket.io") != std::string_view::npos) {
+      } else if (std::string_view(name).contains("socket.io")) {
         comparisons.push_back({std::string(name), "unknown", "this page does not know it"});
       }
     }
@@ -105,7 +105,7 @@ std::optional<comparison> compare_redis_parser(const boost::json::object& option
                     : parser->is_string() ? lower_case(parser->get_string())
                                           : "";
   // The names msgpack and notepack.io mean the same format.
-  const bool is_msgpack = name.find("pack") != std::string::npos;
+  const bool is_msgpack = name.contains("pack");
   if (!is_msgpack && name != "json") {
     return comparison{"adapter.parser", "unknown",
                       "gossamer reads and writes only msgpack and JSON"};

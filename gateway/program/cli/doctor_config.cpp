@@ -262,7 +262,7 @@ std::vector<finding> examine_safety(const config::settings& config, std::size_t 
     judge(findings, config.server.connections_per_address_max != 0, "guests are limited by address",
           "one guest can open any number of sockets", "set connections_per_address_max");
   if (config.cors_credentials)
-    judge(findings, std::ranges::count(config.cors_origins, "*") == 0,
+    judge(findings, !std::ranges::contains(config.cors_origins, "*"),
           "only named origins may send cookies", "any page may send its visitor's cookies",
           "name your origins in cors_origins");
   if (node_count > 1 || !config.server.cluster.listen.empty())

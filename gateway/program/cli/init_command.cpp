@@ -104,7 +104,7 @@ std::string shell_word(const std::string& text) {
   std::string word;
   for (const char character : text) {
     if (static_cast<unsigned char>(character) < 0x80 && !is_alphanumeric(character) &&
-        std::string_view("./-_").find(character) == std::string_view::npos)
+        !std::string_view("./-_").contains(character))
       word += '\\';
     word += character;
   }

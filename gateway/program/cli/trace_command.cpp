@@ -75,8 +75,7 @@ int follow_trace(node_request request, bool has_key, bool as_json, time_point un
   for (time_point gives_up_at{}; clock::now() < until; std::this_thread::sleep_for(poll_interval)) {
     auto answer = ask(request);
     // Release 0.5 ignores a key, and so asks for one of the filters that it knows.
-    if (answer && answer->status == 400 && has_key &&
-        answer->body.find("--key") == std::string::npos)
+    if (answer && answer->status == 400 && has_key && !answer->body.contains("--key"))
       answer = node_answer{409, "the node is of an older release, which has no --key\n"};
     const bool is_good = answer && answer->status == 200;
     if (!printer.print(is_good ? answer->body : "")) return 1;

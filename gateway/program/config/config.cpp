@@ -95,7 +95,7 @@ std::vector<given_value> with_cookie_name(const std::vector<given_value>& values
     if (entry.key == "cookie" && entry.values.size() == 1) {
       auto& text = entry.values.front();
       if (text.empty()) text = "false";
-      if (std::ranges::count(switches, lower_case(text)) == 0) {
+      if (!std::ranges::contains(switches, lower_case(text))) {
         entries.push_back({"cookie_name", {std::exchange(text, "true")}, entry.place});
       }
     }
@@ -241,7 +241,7 @@ std::optional<problem> effective_settings::check() const {
     return problem{"admin_ui_password and admin_ui_password_file: give only one"};
   if (!values_.store.empty() && !values_.store_file.empty())
     return problem{"store and store_file: give only one"};
-  if (values_.store_file.find("://") != std::string::npos)
+  if (values_.store_file.contains("://"))
     return problem{"store_file: must be a file; give a URL as store"};
   // `host` and `port` may stand beside `listen` if they have their defaults, because --print-config
   // prints all three options, and its output must be a valid file.

@@ -11,7 +11,7 @@ namespace {
 
 std::string secret_line_in(std::string_view option, const std::string& file) try {
   std::string line(stripped(read_text_file(file)));
-  if (line.size() < 8 || line.find('\n') != std::string::npos)
+  if (line.size() < 8 || line.contains('\n'))
     throw std::runtime_error("must have one line of at least 8 bytes");
   return line;
 } catch (const std::runtime_error& error) {

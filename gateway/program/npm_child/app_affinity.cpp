@@ -221,7 +221,7 @@ void app_affinity::publish_drains() {
   std::erase_if(drains_, [this, &members](const auto& entry) {
     if (entry.first == members.self) return !is_stopping_ || has_ended_;
     return table_.phase_of(entry.first) != affinity::node_phase::stopping ||
-           std::ranges::count(members.peers, entry.first, &cluster::roster::peer::id) == 0;
+           !std::ranges::contains(members.peers, entry.first, &cluster::roster::peer::id);
   });
   control::drains_by_id counts;
   for (const auto& [id, report] : drains_)

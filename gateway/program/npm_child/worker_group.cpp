@@ -106,7 +106,7 @@ bool has_listener(const fs::path& folder) {
   std::ifstream table("/proc/net/unix");
   const std::string prefix = " " + folder.string() + "/";
   for (std::string line; std::getline(table, line);) {
-    if (line.find(prefix) != std::string::npos) return true;
+    if (line.contains(prefix)) return true;
   }
   return false;
 }

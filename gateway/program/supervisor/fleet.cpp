@@ -28,7 +28,7 @@ std::string why_unready(const std::string& obstacle) {
 
 /// A node names this option only if nothing else keeps it from being ready.
 bool lacks_members(const std::string& obstacle) {
-  return obstacle.find("cluster_members_min") != std::string::npos;
+  return obstacle.contains("cluster_members_min");
 }
 
 /// Reads numbers that are separated by blanks. A variable without a number keeps its value.

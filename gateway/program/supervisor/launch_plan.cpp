@@ -24,7 +24,7 @@ using config::problem;
 constexpr mode_t only_owner = 0600;
 
 std::string address_text(const std::string& host, std::uint16_t port) {
-  const bool is_v6 = host.find(':') != std::string::npos;
+  const bool is_v6 = host.contains(':');
   return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 

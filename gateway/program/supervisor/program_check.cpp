@@ -22,7 +22,7 @@ namespace gossamer::supervisor {
 namespace {
 
 std::string file_of_program(const std::string& program) {
-  if (program.find('/') != std::string::npos) return program;
+  if (program.contains('/')) return program;
   std::istringstream folders(detail::environment_value("PATH").value_or("/bin:/usr/bin"));
   for (std::string folder; std::getline(folders, folder, ':');) {
     std::string file = std::filesystem::path(folder) / program;
@@ -36,7 +36,7 @@ std::string file_of_program(const std::string& program) {
 bool has_glibc_loader(const std::string& file) {
   std::string head(4096, '\0');
   std::ifstream(file, std::ios::binary).read(head.data(), std::ssize(head));
-  return head.starts_with("\177ELF") && head.find("/ld-linux") != std::string::npos;
+  return head.starts_with("\177ELF") && head.contains("/ld-linux");
 }
 
 [[noreturn]] void run_check(std::vector<std::string> command, std::vector<std::string> environment,
@@ -93,9 +93,9 @@ std::optional<std::string> program_check::problem(int wait_status) const {
   std::istringstream lines(output);
   for (std::string line; std::getline(lines, line);) {
     // The loader exits with 0 even if something is missing.
-    const bool is_missing = !is_gossamer_ && (line.find("not found") != std::string::npos ||
-                                              line.find("undefined symbol") != std::string::npos);
-    if (!is_missing && (!has_failed || line.find(check_variable) != std::string::npos)) continue;
+    const bool is_missing =
+        !is_gossamer_ && (line.contains("not found") || line.contains("undefined symbol"));
+    if (!is_missing && (!has_failed || line.contains(check_variable))) continue;
     if (reasons.size() < 500)
       reasons += (reasons.empty() ? "" : "; ") + line.substr(line.starts_with('\t') ? 1 : 0);
   }

@@ -29,8 +29,7 @@ namespace gossamer {
 
 /// True if the character is allowed in a token of HTTP (RFC 9110, 5.6.2).
 [[nodiscard]] constexpr bool is_token_char(char character) {
-  return is_alphanumeric(character) ||
-         std::string_view("!#$%&'*+-.^_`|~").find(character) != std::string_view::npos;
+  return is_alphanumeric(character) || std::string_view("!#$%&'*+-.^_`|~").contains(character);
 }
 
 [[nodiscard]] constexpr bool equal_ignoring_case(std::string_view a, std::string_view b) {
