@@ -6,6 +6,7 @@
 #include "runtime/base/time.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -13,38 +14,46 @@
 namespace gossamer::detail {
 namespace {
 
-/// One broadcast, which the holds of a lane share. Its selection has names, because it is applied
-/// to the rooms that a socket has in the end, and those need not exist yet.
-struct held_broadcast {
-  socketio::frame_set frames;
+std::size_t bytes_of(const std::vector<std::string>& names) {
+  std::size_t sum = 0;
+  for (const auto& name : names) sum += sizeof(std::string) + name.size();
+  return sum;
+}
+
+/// The selection of a broadcast or a join, which the holds of a lane share. It has names, because
+/// it is applied to the rooms that a socket has in the end, and those need not exist yet.
+struct held_selection {
   std::vector<std::string> to;  // The selected rooms that have holds. Empty selects all sockets.
   std::vector<std::string> except;
   std::shared_ptr<void> reservation{};
 
-  [[nodiscard]] std::size_t size_bytes() const {
-    std::size_t sum = frames.size_bytes();
-    for (const auto& name : to) sum += sizeof(std::string) + name.size();
-    for (const auto& name : except) sum += sizeof(std::string) + name.size();
-    return sum;
-  }
   [[nodiscard]] bool selects(const std::unordered_set<std::string>& socket_rooms) const {
     const auto is_in = [&socket_rooms](const auto& name) { return socket_rooms.contains(name); };
     return (to.empty() || std::ranges::any_of(to, is_in)) && std::ranges::none_of(except, is_in);
   }
 };
-using held_broadcast_ptr = std::shared_ptr<const held_broadcast>;
+
+struct held_broadcast : held_selection {
+  socketio::frame_set frames;
+};
+
+struct held_join : held_selection {
+  std::vector<std::string> rooms;
+};
 
 struct socket_hold {
   socket_core& socket;
   byte_reserver reserve;
   std::vector<rooms::room_ptr> rooms{};  // A null pointer stands for the whole namespace.
-  std::vector<held_broadcast_ptr> events{};
+  std::vector<std::shared_ptr<const held_broadcast>> events{};
+  std::vector<std::shared_ptr<const held_join>> joins{};
   std::size_t size_bytes = 0;
   std::uint64_t began_us = wall_microseconds();
   bool has_overflowed = false;
 
   void forget_events(bool is_overflow) {
-    events = std::vector<held_broadcast_ptr>();
+    events = decltype(events)();
+    joins = decltype(joins)();
     size_bytes = 0;
     has_overflowed = is_overflow;
   }
@@ -115,6 +124,54 @@ void cover_new_rooms(socket_hold& hold, const std::vector<std::string>& names) {
   }
 }
 
+struct selected_holds {
+  std::vector<socket_hold*> holds;
+  held_selection selection;
+};
+
+/// Finds the whole holds that a job may select, except those whose sockets have `mark`.
+selected_holds holds_of(const selection_job& job, lane_index current_lane, std::uint64_t mark) {
+  if (!job.except_names || job.skips_sockets) return {};
+  const auto& by_room = job.nsp.shard(current_lane).holds->by_room;
+  selected_holds selected;
+  const auto select = [&](const rooms::room* room) {
+    const auto found = by_room.find(room);
+    if (found == by_room.end()) return;
+    if (room != nullptr) selected.selection.to.emplace_back(room->name());
+    for (socket_hold* const hold : found->second) {
+      if (std::exchange(hold->socket.fan_out_mark, mark) != mark && !hold->has_overflowed &&
+          !is_stored_by_recovery(hold->socket, job))
+        selected.holds.push_back(hold);
+    }
+  };
+  if (job.whole_nsp) select(nullptr);
+  for (const auto& room : job.rooms) select(room.get());
+  if (!selected.holds.empty()) selected.selection.except = *job.except_names;
+  return selected;
+}
+
+/// Appends a broadcast or a join to that list of each hold, which overflows if it does not fit.
+template <class Item>
+void keep_item(const std::vector<socket_hold*>& holds,
+               std::vector<std::shared_ptr<const Item>> socket_hold::* list, Item content,
+               std::size_t content_bytes) {
+  const std::size_t size_bytes = content_bytes + bytes_of(content.to) + bytes_of(content.except);
+  content.reservation =
+      holds.front()->reserve(size_bytes + holds.size() * sizeof(std::shared_ptr<Item>));
+  const auto item = std::make_shared<const Item>(std::move(content));
+  for (socket_hold* const hold : holds) {
+    (hold->*list).push_back(item);
+    hold->size_bytes += size_bytes;
+    if (item->reservation == nullptr || hold->size_bytes > held_bytes_max ||
+        hold->events.size() + hold->joins.size() > held_events_max)
+      hold->forget_events(/*is_overflow=*/true);
+  }
+}
+
+std::unordered_set<std::string> room_set_of(const socket_core& socket) {
+  return rooms_of(socket.ref()) | std::views::as_rvalue | std::ranges::to<std::unordered_set>();
+}
+
 }  // namespace
 
 std::vector<std::string> begin_hold(socket_core& socket, const std::vector<std::string>& names,
@@ -139,42 +196,50 @@ std::vector<std::string> begin_hold(socket_core& socket, const std::vector<std::
 
 void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark) {
-  if (!job.except_names || job.flags.is_volatile || job.skips_sockets) return;
-  const auto& by_room = job.nsp.shard(current_lane).holds->by_room;
-  std::vector<socket_hold*> receivers;
-  std::vector<std::string> held_rooms;
-  const auto select = [&](const rooms::room* room) {
-    const auto found = by_room.find(room);
-    if (found == by_room.end()) return;
-    if (room != nullptr) held_rooms.emplace_back(room->name());
-    for (socket_hold* const hold : found->second) {
-      if (std::exchange(hold->socket.fan_out_mark, mark) != mark && !hold->has_overflowed &&
-          !is_stored_by_recovery(hold->socket, job))
-        receivers.push_back(hold);
-    }
-  };
-  if (job.whole_nsp) select(nullptr);
-  for (const auto& room : job.rooms) select(room.get());
-  if (receivers.empty()) return;
-  const auto event = std::make_shared<held_broadcast>(
-      held_broadcast{frames, std::move(held_rooms), *job.except_names});
-  const std::size_t size_bytes = event->size_bytes();
-  event->reservation =
-      receivers.front()->reserve(size_bytes + receivers.size() * sizeof(held_broadcast_ptr));
-  for (socket_hold* const hold : receivers) {
-    hold->events.push_back(event);
-    hold->size_bytes += size_bytes;
-    if (event->reservation == nullptr || hold->events.size() > held_events_max ||
-        hold->size_bytes > held_bytes_max)
-      hold->forget_events(/*is_overflow=*/true);
+  if (job.flags.is_volatile) return;
+  auto [holds, selection] = holds_of(job, current_lane, mark);
+  if (holds.empty()) return;
+  keep_item(holds, &socket_hold::events, held_broadcast{std::move(selection), frames},
+            frames.size_bytes());
+}
+
+void hold_join(const selection_job& job, lane_index current_lane,
+               const std::vector<std::string>& names, std::optional<time_point> late_since) {
+  if (job.nsp.shard(current_lane).holds == nullptr) return;
+  auto [holds, selection] = holds_of(job, current_lane, next_mark());
+  // The join itself reaches a connected socket, and a recovering one through its session.
+  std::erase_if(holds, [late_since](const socket_hold* hold) {
+    return hold->socket.state != socket_state::connecting || hold->socket.recovered ||
+           (late_since && hold->socket.created_at > *late_since);
+  });
+  if (holds.empty()) return;
+  if (late_since) {
+    // A removal may have followed the join, so only a new decision is safe.
+    for (socket_hold* const hold : holds) hold->forget_events(/*is_overflow=*/true);
+    return;
   }
+  for (socket_hold* const hold : holds) cover_new_rooms(*hold, names);
+  keep_item(holds, &socket_hold::joins, held_join{std::move(selection), names}, bytes_of(names));
+}
+
+std::vector<std::string> take_held_joins(const socket_core& socket) {
+  socket_hold* const hold = hold_of(&socket);
+  if (hold == nullptr || hold->joins.empty()) return {};
+  auto socket_rooms = room_set_of(socket);
+  std::vector<std::string> new_rooms;
+  for (const auto& command : std::exchange(hold->joins, {})) {
+    if (!command->selects(socket_rooms)) continue;
+    for (const auto& name : command->rooms) {
+      if (socket_rooms.insert(name).second) new_rooms.push_back(name);
+    }
+  }
+  return new_rooms;
 }
 
 std::vector<socketio::frame_set> take_held_events(const socket_core& socket) {
   socket_hold* const hold = hold_of(&socket);
   if (hold == nullptr || hold->events.empty()) return {};
-  std::unordered_set<std::string> socket_rooms;
-  for (auto& name : rooms_of(socket.ref())) socket_rooms.insert(std::move(name));
+  const auto socket_rooms = room_set_of(socket);
   std::vector<socketio::frame_set> due_events;
   for (auto& event : std::exchange(hold->events, {})) {
     if (event->selects(socket_rooms)) {
@@ -222,6 +287,14 @@ void restart_hold(const socket_ref& socket_handle) {
   if (hold == nullptr) return;
   hold->forget_events(/*is_overflow=*/false);
   hold->began_us = wall_microseconds();
+}
+
+std::vector<std::string> rooms_of_held_joins(const socket_ref& socket_handle) {
+  std::vector<std::string> names;
+  if (const socket_hold* const hold = hold_of(on_lane(socket_handle))) {
+    for (const auto& command : hold->joins) names.append_range(command->rooms);
+  }
+  return names;
 }
 
 hold_state state_of_hold(const socket_ref& socket_handle) {

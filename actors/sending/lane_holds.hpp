@@ -24,6 +24,12 @@ namespace gossamer::detail {
 /// fan-out has served or excluded. The lane must have holds.
 void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark);
+/// Gives a join command to the holds of the new sockets that it may select. `late_since` is the
+/// time at which a late command was issued.
+void hold_join(const selection_job& job, lane_index current_lane,
+               const std::vector<std::string>& names, std::optional<time_point> late_since);
+/// Takes out the held joins, and returns the rooms that they add to the socket's present ones.
+[[nodiscard]] std::vector<std::string> take_held_joins(const socket_core& socket);
 /// Takes out the held events that select the socket in its present rooms, and keeps the others.
 [[nodiscard]] std::vector<socketio::frame_set> take_held_events(const socket_core& socket);
 /// Ends the socket's hold, if it has one, and sends nothing.

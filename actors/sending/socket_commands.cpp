@@ -203,6 +203,8 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
           const selection_job& job, lane_index current_lane, std::uint64_t) {
         if (const auto& announce = job.nsp.server().on_command) announce(job.nsp, selected);
         if (sessions != nullptr) sessions->join(current_lane, job, joined->all(), timing.is_late);
+        hold_join(job, current_lane, joined->names,
+                  timing.is_late ? std::optional(timing.source.issued_at) : std::nullopt);
         for (const auto& socket_handle : refs_of(job, current_lane)) {
           if (timing.is_late) {
             join_late(socket_handle, joined->names, timing.source);

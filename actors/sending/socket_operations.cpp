@@ -91,8 +91,7 @@ task<std::vector<std::string>> wait_until_joined(socket_ref socket_handle,
 
 task<> wait_until_held(socket_ref socket_handle, std::vector<std::string> names) {
   if (names.empty()) co_return;
-  auto confirming = wait_until_joined(socket_handle, std::move(names));
-  co_await confirming;
+  co_await wait_until_joined(socket_handle, std::move(names));
 }
 
 }  // namespace
@@ -112,7 +111,12 @@ task<> hold_events(const socket_ref& socket_handle, const std::vector<std::strin
 }
 
 void end_hold(const socket_ref& socket_handle) {
-  socket_core* const socket = on_lane(socket_handle);
+  socket_core* socket = on_lane(socket_handle);
+  if (socket != nullptr && socket->is_open()) {
+    if (auto names = take_held_joins(*socket); !names.empty())
+      (void)join(socket_handle, std::move(names));
+    socket = on_lane(socket_handle);  // A handler of the join may have ended the socket.
+  }
   if (socket == nullptr) return;
   send_held_events(*socket);
   drop_hold(*socket);

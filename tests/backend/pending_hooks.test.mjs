@@ -172,6 +172,36 @@ const cases = {
     assert.deepEqual(await packetsOf(pending[1][0]), ['ACK', 'kept']);
   },
 
+  async 'a join during the connect hook takes effect, with the events behind it'(stage, { sender, connecting, emit, packetsOf }) {
+    const [client, hook] = await connecting({ sub: 'joined' });
+    const [other, otherHook] = await connecting({ sub: 'not joined' });
+    await emit({ to: ['joined:1'], event: 'too early' });
+    assert.equal((await api(sender, 'join', { to: ['user:joined'], rooms: ['joined:1'] })).complete, true);
+    await api(sender, 'join', { to: ['joined:1'], rooms: ['joined:2'] });
+    await api(sender, 'join', { to: ['user:joined'], except: ['joined:given'], rooms: ['joined:3'] });
+    await emit(...[1, 2, 3].map((number) => ({ to: [`joined:${number}`], event: `waited ${number}` })));
+    hook.answer({ ...snapshot, rooms: ['joined:given'] });
+    otherHook.answer({});
+    assert.deepEqual(await packetsOf(client), ['CONNECT', 'snapshot', 'waited 1', 'waited 2']);
+    await emit({ to: ['joined:2'], event: 'live' });
+    assert.deepEqual(await packetsOf(client), ['live']);
+    assert.deepEqual(await packetsOf(other), ['CONNECT']);
+  },
+
+  async 'a leave undoes a join that waits for the connect hook'(stage, { sender, connecting, emit, packetsOf }) {
+    for (const to of ['user:undone', 'undone:1', 'undone:given']) {
+      const [client, hook] = await connecting({ sub: 'undone' });
+      await api(sender, 'join', { to: ['user:undone'], rooms: ['undone:1'] });
+      await api(sender, 'leave', { to: [to], rooms: ['undone:1'], bar: false });
+      await emit({ to: ['undone:1'], event: 'secret' });
+      hook.answer({ rooms: ['undone:given'] });
+      assert.deepEqual(await packetsOf(client), ['CONNECT']);
+      assert.equal((await api(sender, 'count', { to: ['undone:1'] })).count, 0);
+      client.disconnect();
+      await until(async () => (await api(sender, 'count', { to: ['user:undone'] })).count === 0, 'the disconnect');
+    }
+  },
+
   async 'a leave during the hook drops what has waited'(stage, { sender, pause, joining, emit, packetsOf }) {
     for (const [reply, expected] of [[refusal, ['ACK']], [{}, ['ACK', 'newer']]]) {
       const [client, hook] = await joining({ sub: 'h' }, 'h:1');

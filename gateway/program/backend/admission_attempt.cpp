@@ -71,8 +71,7 @@ void admission_attempt::observe_socket() {
 }
 
 task<> admission_attempt::check_token() {
-  auto checking = app_.checker->check(*token_text_);
-  outcome<token> checked = co_await checking;
+  outcome<token> checked = co_await app_.checker->check(*token_text_);
   facts_.add_token(std::move(checked), wall_seconds());
   if (const token* const presented = facts_.valid_token())
     note_token_life(app_, presented->iat, presented->exp);
@@ -83,20 +82,17 @@ task<> admission_attempt::check_revocation(std::optional<outcome<bool>>& fact) {
   outcome<bool> combined = false;
   names users = facts_.users();
   for (std::string& user : users) {
-    auto checking = app_.revoked.covers(std::move(user), facts_.iat());
-    const outcome<bool> is_revoked = co_await checking;
+    const outcome<bool> is_revoked = co_await app_.revoked.covers(std::move(user), facts_.iat());
     if (is_revoked.has_error() || *is_revoked) combined = is_revoked;
   }
   fact.emplace(std::move(combined));
 }
 
 task<> admission_attempt::ask_hook() {
-  auto holding = hold_events(app_, client_, granted_rooms(facts_.granted));
-  co_await holding;
+  co_await hold_events(app_, client_, granted_rooms(facts_.granted));
   if (facts_.granted.user) {
     // The hook must not see a barred room, so the list of bars must be current.
-    auto checking = app_.barred.covered(*facts_.granted.user, facts_.granted.rooms, facts_.iat());
-    (void)co_await checking;
+    (void)co_await app_.barred.covered(*facts_.granted.user, facts_.granted.rooms, facts_.iat());
   }
   if (client_.stop_token().stop_requested()) co_return;
   grant combined;
@@ -110,9 +106,8 @@ task<> admission_attempt::ask_hook() {
     later_removals_ = range;
     return has_new_removal(combined);
   };
-  auto asking =
-      ask_for_access(app_, hook_type::connect, client_, facts_.granted.user, body, is_outdated);
-  facts_.reply = co_await asking;
+  facts_.reply = co_await ask_for_access(app_, hook_type::connect, client_, facts_.granted.user,
+                                         body, is_outdated);
   if (facts_.reply->result != hook_result::ok) co_return;
   facts_.granted = std::move(combined);
   facts_.granted_at = wall_seconds();
@@ -128,13 +123,10 @@ task<> admission_attempt::find_bars() {
   // An `iat` far ahead counts as missing, but only until its time has come. The lists of
   // revocations must learn of it now, or the token would then outlive a revocation.
   if (facts_.granted.iat && !facts_.iat()) {
-    auto telling_users = app_.revoked.covers(user, facts_.granted.iat);
-    (void)co_await telling_users;
-    auto telling_rooms = app_.barred.covered(user, names(), facts_.granted.iat);
-    (void)co_await telling_rooms;
+    (void)co_await app_.revoked.covers(user, facts_.granted.iat);
+    (void)co_await app_.barred.covered(user, names(), facts_.granted.iat);
   }
-  auto checking = app_.barred.covered(user, checked_rooms_, facts_.iat());
-  outcome<names> barred_rooms = co_await checking;
+  outcome<names> barred_rooms = co_await app_.barred.covered(user, checked_rooms_, facts_.iat());
   facts_.barred_rooms.emplace(std::move(barred_rooms));
 }
 
@@ -169,12 +161,13 @@ bool admission_attempt::has_new_bar() const {
 }
 
 // Returns true if a command since the request to the hook takes away what the socket has, or what
-// it gets by this grant.
+// it gets by this grant or by a waiting join.
 bool admission_attempt::has_new_removal(const permissions& granted) const {
   if (!later_removals_ || app_.removals.position() == later_removals_->since) return false;
   names rooms = client_.rooms();
   rooms.push_back(client_.id());
-  for (auto& room : granted_rooms(granted)) rooms.push_back(std::move(room));
+  rooms.append_range(granted_rooms(granted));
+  rooms.append_range(detail::rooms_of_held_joins(client_.ref()));
   return app_.removals.affect(*later_removals_, rooms, granted.join);
 }
 

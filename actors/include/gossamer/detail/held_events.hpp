@@ -4,7 +4,8 @@
 // A *hold* is no membership: counts, lists, presence and emits with acks do not see it, and it
 // keeps no volatile event. An event that selects the socket through a room that it has already, or
 // that its recovering session has, goes its usual way. The hold of a new socket also keeps the
-// events for its id and for the whole namespace. A socket has at most one hold, which ends with it.
+// events for its id and for the whole namespace, and each `sockets_join` that selects it, with the
+// later events of those rooms. A socket has at most one hold, which ends with it.
 //
 // Runs on: the socket's lane. The functions do nothing for a socket that is gone.
 // Limits: `held_events_max`, `held_bytes_max` and the caller's budget. At a limit the hold
@@ -37,13 +38,16 @@ enum class hold_state : std::uint8_t { none, whole, overflowed };
                                  const std::vector<std::string>& rooms, byte_reserver reserve);
 /// Adds rooms to the socket's hold, if it has one.
 void extend_hold(const socket_ref& socket_handle, const std::vector<std::string>& rooms);
-/// Lets the hold begin anew, without its events and without an overflow.
+/// Lets the hold begin anew, without its events, its joins and an overflow.
 void restart_hold(const socket_ref& socket_handle);
+/// Returns the rooms that the hold's joins may give the socket. A hold does not see removals, so
+/// the caller restarts it if one has taken such a room.
+[[nodiscard]] std::vector<std::string> rooms_of_held_joins(const socket_ref& socket_handle);
 [[nodiscard]] hold_state state_of_hold(const socket_ref& socket_handle);
-/// Ends the hold, and sends the events that select the socket in its present rooms, in the order of
-/// their arrival. Call it in the turn in which the socket has connected, joined or been refused, so
-/// that no later event comes first. In a room with history that the socket has entered during the
-/// hold, it gets the entries since the hold's beginning.
+/// Ends the hold, applies its joins, and sends the events that then select the socket, in the order
+/// of their arrival. Call it in the turn in which the socket has connected, joined or been refused,
+/// so that no later event comes first. In a room with history that the socket has entered during
+/// the hold, it gets the entries since the hold's beginning.
 void end_hold(const socket_ref& socket_handle);
 
 }  // namespace gossamer::detail
