@@ -1,8 +1,9 @@
 // Makes a server's gaps known: in the log, in a metric, and to the application. A *gap* says that
 // messages from another node or from Redis may be lost.
 //
-// A blocked lane loses one event after the other. So gaps are reported at most once a second, equal
-// gaps together, and every loss is followed by a report.
+// A blocked lane loses one event after the other. So equal gaps are reported at most once a second,
+// and every loss is followed by a report. A gap does not wait for a different one, because a late
+// report would close the clients that have just reconnected.
 //
 // Runs on: any thread.
 #pragma once
@@ -19,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -47,17 +49,17 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
  private:
   using key = std::tuple<gap_cause, std::string, bool>;
 
-  void notify_later(milliseconds delay);
-  void notify_all();
+  void notify_later(const key& gap_key, milliseconds delay);
+  void notify(const key& gap_key);
 
   const logger log_;
   const later call_later_;
   const listener on_gap_;
   mutable std::mutex mutex_;
-  std::map<key, cluster::lane_set> waiting_;
+  /// The gaps that have a timer, with the lanes of their losses since the last report.
+  std::map<key, std::optional<cluster::lane_set>> recent_;
   counts counts_{};
   std::atomic<std::size_t> untold_{0};
-  bool is_scheduled_ = false;
 };
 
 }  // namespace gossamer::detail

@@ -2,36 +2,43 @@
 
 #include <gtest/gtest.h>
 
-#include <deque>
+#include <map>
+#include <tuple>
 #include <vector>
 
 namespace gossamer::detail {
 namespace {
 
 TEST(GapReporter, MergesEqualGapsAndFollowsEveryLossWithAReport) {
-  std::deque<std::function<void()>> timers;
-  std::vector<std::pair<std::string, cluster::lane_set>> told;
+  std::multimap<milliseconds, std::function<void()>> timers;
+  milliseconds now{0};
+  std::vector<std::tuple<milliseconds, std::string, cluster::lane_set>> told;
   const auto reporter = std::make_shared<gap_reporter>(
-      logger(), [&](milliseconds, auto what) { timers.push_back(std::move(what)); },
-      [&](const gap& what, cluster::lane_set lanes) { told.emplace_back(what.node, lanes); });
-  const auto fire = [&] {
-    ASSERT_EQ(timers.size(), 1U);
-    std::exchange(timers, {}).front()();
-    if (timers.empty()) return;
-    EXPECT_TRUE(reporter->has_untold());
-    timers.back()();  // This one follows the handlers.
-    timers.pop_back();
-    EXPECT_FALSE(reporter->has_untold());
+      logger(), [&](milliseconds delay, auto what) { timers.emplace(now + delay, std::move(what)); },
+      [&](const gap& what, cluster::lane_set lanes) { told.emplace_back(now, what.node, lanes); });
+  const auto run_until = [&](milliseconds end) {
+    while (!timers.empty() && timers.begin()->first <= end) {
+      const auto timer = timers.extract(timers.begin());
+      now = timer.key();
+      timer.mapped()();
+    }
+    now = end;
   };
+  using namespace std::chrono_literals;
   reporter->report({gap_cause::blocked_lane, "a"}, 1);
   reporter->report({gap_cause::blocked_lane, "a"}, 4);
-  reporter->report({gap_cause::overflow, "b"}, 2);
-  fire();
+  run_until(0ms);
+  EXPECT_TRUE(reporter->has_untold());  // The handlers have yet to run.
+  run_until(100ms);
+  EXPECT_FALSE(reporter->has_untold());
   reporter->report({gap_cause::blocked_lane, "a"}, 8);
-  fire();
-  fire();
+  reporter->report({gap_cause::overflow, "b"}, 2);
+  run_until(999ms);
+  EXPECT_TRUE(reporter->has_untold());
+  run_until(2000ms);
+  EXPECT_FALSE(reporter->has_untold());
   EXPECT_TRUE(timers.empty());
-  EXPECT_EQ(told, (decltype(told){{"b", 2}, {"a", 5}, {"a", 8}}));
+  EXPECT_EQ(told, (decltype(told){{0ms, "a", 5}, {100ms, "b", 2}, {1000ms, "a", 8}}));
   EXPECT_EQ(reporter->counted()[static_cast<std::size_t>(gap_cause::blocked_lane)], 2U);
 }
 
