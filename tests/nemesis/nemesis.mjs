@@ -1,7 +1,7 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
-//                    [--no-history] [--no-copies] [--node [--filter-by-room]] [--affinity] [--store postgres|sqlite]
+//                    [--node [--filter-by-room]] [--affinity] [--store postgres|sqlite]
 //   node nemesis.mjs --check [--affinity] [--record] FOLDER...
 //
 // GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node and --affinity do not
@@ -42,16 +42,16 @@ const { values, positionals } = parseArgs({
   options: {
     seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' }, affinity: { type: 'boolean' },
-    'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' }, store: { type: 'string' },
+    node: { type: 'boolean' }, store: { type: 'string' },
     'filter-by-room': { type: 'boolean' }, record: { type: 'boolean' },
   },
 });
 const hasAffinity = Boolean(values.affinity);
 const isNode = hasAffinity || Boolean(values.node);
-const hasLogs = !isNode && !values['no-history'];
+const hasLogs = !isNode;
 const { store } = values;
 if (store !== undefined && !(Object.hasOwn(storePlans, store) && hasLogs)) {
-  console.error('--store takes postgres or sqlite, and excludes --node, --affinity and --no-history');
+  console.error('--store takes postgres or sqlite, and excludes --node and --affinity');
   process.exit(2);
 }
 const filtersByRoom = Boolean(values['filter-by-room']);
@@ -59,11 +59,10 @@ if (filtersByRoom && !values.node) {
   console.error('--filter-by-room needs --node');
   process.exit(2);
 }
-const hasCopies = !isNode && !store && !values['no-copies'];
+const hasCopies = !isNode && !store;
 const specialPlans = (hasAffinity && affinityPlans) || (isNode ? nodePlans : storePlans[store]);
 const plans = specialPlans ? { ...specialPlans } : {
-  ...scripted, ...recoveryPlans, ...accessPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
-  ...hasLogs && hasCopies && durabilityPlans,
+  ...scripted, ...recoveryPlans, ...accessPlans, ...historyPlans, ...copiesPlans, ...durabilityPlans,
 };
 const runSpecialSeed = hasAffinity ? runAffinitySeed : store && runStoreSeed;
 const firstSeed = Number(values['first-seed']);
@@ -78,7 +77,7 @@ const recordedShares = JSON.parse(readFileSync(sharesFile, 'utf8'));
 
 /** The name of a plan with the options that change its shares of excuses. */
 const titleOf = (name) => [
-  ...['node', 'affinity', 'filter-by-room', 'no-history', 'no-copies'].filter((flag) => values[flag]).map((flag) => `--${flag}`),
+  ...['node', 'affinity', 'filter-by-room'].filter((flag) => values[flag]).map((flag) => `--${flag}`),
   ...store ? ['--store', store] : [], name, ...name.startsWith('seed_') ? ['--rounds', values.rounds] : [],
 ].join(' ');
 

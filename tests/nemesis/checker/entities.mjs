@@ -135,6 +135,14 @@ export function* uncountedCalls(timeline) {
   }
 }
 
+/** The documents' server has no handler for gaps, so one closes its editors' connections. Only a fault or strangers cause one. */
+function closedAtGap(timeline, { app, boot, sentAt, answeredAt }) {
+  const hasCause = (at) => timeline.faults.some(({ from }) => from < at) ||
+    timeline.boots.some((peer) => timeline.mayBeStrangers(timeline.boot(boot), peer, at - timeline.grace_ms, at));
+  return timeline.logged(app, /gap \(\w+\): .* for clients/, sentAt - timeline.grace_ms, answeredAt)
+    .some((line) => line.boot === boot && hasCause(line.at));
+}
+
 /** A call at a ready node succeeds, also while other nodes join or stop in good order. */
 export function* failedCalls(timeline) {
   for (const call of timeline.calls.filter(({ error }) => error)) {
@@ -142,10 +150,7 @@ export function* failedCalls(timeline) {
     yield unless({
       ...timeline.unready(call),
       paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
-      // The documents' server has no handler for gaps, so a gap closes its editors' connections.
-      gap: error === 'no_answer' && timeline.faults.some(({ from }) => from < answeredAt) &&
-        timeline.logged(app, /gap \(\w+\): .* for clients/, sentAt - timeline.grace_ms, answeredAt)
-          .some((line) => line.boot === boot),
+      gap: error === 'no_answer' && closedAtGap(timeline, call),
       ...['entity_unavailable', 'outcome_unknown'].includes(error) && {
         ...mayBeStalled(timeline, app, sentAt, answeredAt),
         crash: timeline.crashed(app, sentAt, answeredAt).length > 0,
