@@ -210,7 +210,7 @@ class server_core {
     return reconnects_at_gaps.value_or(!*has_gap_handler);
   }
   /// Servers report their load in server-side events for this namespace. No real namespace can have
-  /// the name, so older releases ignore these events.
+  /// the name.
   static constexpr std::string_view report_nsp = "#report";
   /// Gets the events of `report_nsp` that ask for no ack. Runs on: the service lane.
   std::function<void(const std::string& node, const args_view& values)> on_report;

@@ -22,11 +22,11 @@ else()
   gossamer_skipped(compat_documents "a library of tests/cluster/documents is missing")
 endif()
 
-# These programs are C++20, which the release allows. Unity files and precompiled headers would supply what our headers lack.
+# Unity files and precompiled headers would supply what our headers lack.
 add_executable(compat_headers 90fb9a1/actor_messages.cpp 90fb9a1/named_calls.cpp)
 target_link_libraries(compat_headers PRIVATE gossamer::testing GTest::gtest_main)
 target_compile_options(compat_headers PRIVATE -O0)
-set_target_properties(compat_headers PROPERTIES CXX_STANDARD 20 UNITY_BUILD OFF)
+set_target_properties(compat_headers PROPERTIES UNITY_BUILD OFF)
 gossamer_suite(compat_headers COMMAND $<TARGET_FILE:compat_headers> --gtest_filter=*{filter}* TIER full)
 
 # gossamer_has_changed(VARIABLE TREE paths...): says whether this tree lacks one of these files of TREE, or has another content in it.

@@ -96,8 +96,7 @@ bool read_initial_event(json_reader& reader, initial_event& initial) {
   return is_read && !initial.name.empty();
 }
 
-// A backend for release 0.3 may use `events` for something else, so a bad list only causes a
-// warning.
+// A backend may use `events` for something else, so a bad list only causes a warning.
 void read_initial_events(std::string_view json, hook_reply& reply) {
   constexpr std::size_t count_max = 1000;
   json_reader reader(json);

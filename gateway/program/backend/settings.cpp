@@ -99,7 +99,7 @@ history_options settings::full_history() const {
   return rules;
 }
 
-// Release 0.3 counts joins as events, so the default is never below `user_events_max`.
+// The default is never below `user_events_max`, so raising that limit also allows more joins.
 std::size_t settings::joins_per_second() const {
   constexpr std::size_t default_rate = 500;
   return user_joins_max != 0 || user_events_max == 0 ? user_joins_max
