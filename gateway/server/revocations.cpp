@@ -77,8 +77,7 @@ task<unconfirmed_nodes> revoke_at(revocation_driver_ptr driver, std::string user
                                   std::optional<revocations::wall_time> until) {
   const revocation_keys keys(1, user);
   if (const auto error = check_sizes("user", keys, revocation::user_bytes_max)) co_return *error;
-  auto revoking = begin_revoking(*driver, keys, until);
-  co_return co_await revoking;
+  co_return co_await begin_revoking(*driver, keys, until);
 }
 
 /// Finds the revoked keys among `keys`, and returns what `convert` makes of them. Waits once if the

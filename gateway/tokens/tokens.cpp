@@ -62,8 +62,7 @@ task<> guard_socket(token_checker checker, socket client, next proceed) {
   auto text =
       client.revision() == 3 ? greeting.query("token") : greeting.auth<std::string>("token");
   if (!text) co_return proceed(refusal_for({"unauthorized", "there is no token in auth.token"}));
-  auto checking = checker.check(std::move(*text));
-  outcome<token> checked = co_await checking;
+  outcome<token> checked = co_await checker.check(std::move(*text));
   if (checked) {
     // A recovered session has the rooms and the missed events of its former user.
     const auto former = client.recovered() ? client.find_data<token>() : nullptr;
@@ -82,8 +81,7 @@ task<> guard_route(token_checker checker, http::routed_request request, http::re
     response.header("WWW-Authenticate", "Bearer");
     co_return pass_on(http::error(401, "unauthorized", "there is no Authorization: Bearer TOKEN"));
   }
-  auto checking = checker.check(std::move(*text));
-  outcome<token> checked = co_await checking;
+  outcome<token> checked = co_await checker.check(std::move(*text));
   if (checked) {
     request.attach(std::move(*checked));
     co_return pass_on();

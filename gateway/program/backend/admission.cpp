@@ -72,19 +72,16 @@ task<bool> keeps_its_place(context& app, const socket& client, const std::string
   constexpr unsigned attempts_max = 4;
   constexpr std::uint64_t first_pause_ms_max = 20;
   for (unsigned attempt = 1;; ++attempt) {
-    auto counting = app.io.to(user_room).count_remote_sockets();
-    const counted_sockets remote_count = co_await counting;
+    const counted_sockets remote_count = co_await app.io.to(user_room).count_remote_sockets();
     {
       const std::lock_guard lock(app.socket_count_mutex);
       if (!is_over_limit(app, user_room, remote_count.sockets)) co_return true;
       client.leave(user_room);
     }
     if (attempt == attempts_max || !remote_count.complete) co_return false;
-    auto pausing = app.io.sleep(milliseconds(kernel_random().below(first_pause_ms_max << attempt)));
-    co_await pausing;
+    co_await app.io.sleep(milliseconds(kernel_random().below(first_pause_ms_max << attempt)));
     if (client.stop_token().stop_requested()) co_return false;
-    auto joining = client.join_synced(user_room);
-    co_await joining;
+    co_await client.join_synced(user_room);
   }
 }
 
@@ -128,8 +125,7 @@ task<bool> join_planned_rooms(context& app, const socket& client, admission_atte
   if (user_room) lock.unlock();
   co_await confirming;
   if (!user_room) co_return true;
-  auto checking = keeps_its_place(app, client, *user_room);
-  co_return co_await checking;
+  co_return co_await keeps_its_place(app, client, *user_room);
 }
 
 void log_connect(context& app, const socket& client, const admission_facts& facts) {
@@ -155,8 +151,7 @@ task<> admit_client(context& app, const socket& client, const next& proceed) {
   const time_point arrival = clock::now();
   if (const time_point due = app.connect_rates.spend(connection_key(client), 1, arrival);
       due > arrival) {
-    auto pausing = app.io.sleep(std::chrono::ceil<milliseconds>(due - arrival));
-    co_await pausing;
+    co_await app.io.sleep(std::chrono::ceil<milliseconds>(due - arrival));
     if (client.stop_token().stop_requested()) co_return;
   }
   admission_attempt attempt(app, client, token_of(client), /*is_refresh=*/false);

@@ -53,8 +53,8 @@ task<std::string> answer_history_route(const context& app, const command& instru
                                        const std::optional<std::string>& key,
                                        http::responder& response) {
   if (instruction.op == route::history) {
-    auto reading = read_history(app, instruction.room, instruction.range);
-    const outcome<history_page> page = co_await reading;
+    const outcome<history_page> page =
+        co_await read_history(app, instruction.room, instruction.range);
     if (!page) throw error_of_history(page.error());
     co_return finish_page(object_writer().add("entries", raw_json{entries_json(*page)}), *page);
   }

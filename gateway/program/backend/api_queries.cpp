@@ -132,8 +132,7 @@ task<std::string> answer_when_applied(context& app, std::span<const command> com
 task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
   // The revocation has already waited in vain for the unconfirmed nodes, so this wait is shorter.
   const seconds timeout(unconfirmed.empty() ? 5 : 1);
-  auto confirming = app.io.sockets().all().timeout(timeout).when_applied();
-  applied_commands summary = co_await confirming;
+  applied_commands summary = co_await app.io.sockets().all().timeout(timeout).when_applied();
   for (const auto& name : unconfirmed) {
     if (std::ranges::contains(summary.gone, name)) continue;
     summary.complete = false;

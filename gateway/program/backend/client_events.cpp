@@ -54,8 +54,7 @@ event_sequence& sequence_of(const socket& client) {
 
 task<hook_reply> ask_join_hook(context& app, const socket& client, const std::string& room) {
   names rooms{room};  // The requested room, and later also the rooms that the hook was shown.
-  auto holding = hold_events(app, client, rooms);
-  co_await holding;
+  co_await hold_events(app, client, rooms);
   if (!client.connected()) co_return hook_reply{hook_result::dropped};
   const std::function body = [&] {
     detail::restart_hold(client.ref());
@@ -173,13 +172,11 @@ task<args> read_room(context& app, const socket& client, const std::string& room
   if (reservation == nullptr) co_return ack_of(failure{"overloaded", "too many reads wait"});
   current_turn.reset();
   const auto key = static_cast<std::uint64_t>(account);
-  auto awaiting_room = permit_of(app.reads_of_room, key ^ std::hash<std::string>()(room));
-  const auto room_permit = co_await awaiting_room;
-  auto awaiting_account = permit_of(app.reads_of_account, key);
-  const auto account_permit = co_await awaiting_account;
+  const auto room_permit =
+      co_await permit_of(app.reads_of_room, key ^ std::hash<std::string>()(room));
+  const auto account_permit = co_await permit_of(app.reads_of_account, key);
   if (!is_in(client, room)) co_return ack_of(no_member);
-  auto reading = read_history(app, room, *range);
-  const outcome<history_page> page = co_await reading;
+  const outcome<history_page> page = co_await read_history(app, room, *range);
   if (!page) co_return ack_of(page.error());
   if (!is_in(client, room)) co_return ack_of(no_member);
   co_return args(
@@ -203,8 +200,7 @@ task<args> handle(context& app, const socket& client, const client_event& event,
   const auto argument = event.arguments.get<std::string>(0);
   if (event.kind == event_kind::refresh) {
     if (!argument) co_return ack_of(failure{"bad_arguments", "the argument must be a token"});
-    auto refreshing = refresh(app, client, *argument);
-    const auto denied = co_await refreshing;
+    const auto denied = co_await refresh(app, client, *argument);
     if (denied && client.connected())
       app.note_refusal("refresh", client, state_of(client).allowed.user.value_or(""), {}, *denied);
     co_return ack_of(denied);
@@ -378,8 +374,8 @@ task<> report_disconnect(const context_ptr& app, const socket& client, disconnec
   if (!app->config.has_hook(hook_type::disconnect)) co_return;
   pending_disconnect hook{app, std::move(events), reason, account_of(client, state.allowed.user)};
   if (!state.allowed.user) co_return;
-  auto counting = app->io.to(room_of_user(*state.allowed.user)).count_sockets();
-  const counted_sockets summary = co_await counting;
+  const counted_sockets summary =
+      co_await app->io.to(room_of_user(*state.allowed.user)).count_sockets();
   if (summary.complete) hook.user_sockets = summary.sockets;
 }
 

@@ -20,9 +20,8 @@ constexpr int requests_max = 3;
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
 task<> close_barred_members(context_ptr app, std::string user_room, std::string room) {
   if (app->io.sockets().room_size(user_room) == 0) co_return;
-  auto fetching =
-      app->io.local().to(user_room).fetch_sockets(fetch_options{.with_handshakes = false});
-  const found_sockets members = co_await fetching;
+  const found_sockets members =
+      co_await app->io.local().to(user_room).fetch_sockets(fetch_options{.with_handshakes = false});
   for (const remote_socket& remote : members) {
     if (!std::ranges::contains(remote.rooms(), room)) continue;
     const socket client(remote.ref());
@@ -218,8 +217,7 @@ task<hook_reply> ask_for_access(
   std::set<removal> repeated;  // The commands that came during every request so far.
   for (int request = 1; request <= requests_max; ++request) {
     removal_range range{app.removals.position()};
-    auto asking = app.call_hook(type, client, account_of(client, user), body());
-    hook_reply reply = co_await asking;
+    hook_reply reply = co_await app.call_hook(type, client, account_of(client, user), body());
     if (client.stop_token().stop_requested()) co_return hook_reply{hook_result::dropped};
     if (reply.result != hook_result::ok || !is_outdated(reply, range)) co_return reply;
     auto commands = app.removals.commands(range.since);
