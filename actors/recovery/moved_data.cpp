@@ -140,9 +140,8 @@ void write_account(account_id account, moved_data& data) {
   data.front().attachments.emplace_back(std::to_string(static_cast<std::uint64_t>(account)));
 }
 
-std::optional<account_id> read_account(const moved_data& data) {
-  if (data.empty() || !data.front().type.empty() || data.front().attachments.empty())
-    return std::nullopt;
+account_id read_account(const moved_data& data) {
+  if (data.empty() || !data.front().type.empty() || data.front().attachments.empty()) return {};
   const std::string_view digits = data.front().attachments.front().view();
   std::uint64_t number = 0;
   (void)std::from_chars(digits.data(), digits.data() + digits.size(), number);

@@ -32,9 +32,9 @@ using moved_data = std::vector<session_recovery::session_states::value>;
 /// other members.
 [[nodiscard]] std::optional<session_data> read_data(const moved_data& data, const logger& log);
 
-/// Adds the session's account, as an attachment of the untyped data, which release 0.4 ignores.
+/// Adds the session's account, as an attachment of the untyped data.
 void write_account(account_id account, moved_data& data);
-/// Reads what `write_account` has added. Returns no value for data from release 0.4 or earlier.
-[[nodiscard]] std::optional<account_id> read_account(const moved_data& data);
+/// Reads what `write_account` has added. Returns the empty account if that is missing.
+[[nodiscard]] account_id read_account(const moved_data& data);
 
 }  // namespace gossamer::detail

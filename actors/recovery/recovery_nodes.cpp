@@ -485,7 +485,7 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
 // before the barriers.
 std::optional<session_recovery::session_states> recovery::node_side::take(
     const session_batch& batch, const session_recovery::barrier_stamps& stamps,
-    const node_id& target, bool target_supports_cursors) {
+    const node_id& target) {
   owner_.service_->on_progress();
   const auto awaits_notice = [this](const offered_session& offered) {
     const auto* const session = part_.away.find(offered.pid);
@@ -516,21 +516,16 @@ std::optional<session_recovery::session_states> recovery::node_side::take(
     write_account(session->tail.account, carried.data);
     owner_.counts_.given.fetch_add(1, std::memory_order_relaxed);
   }
-  write_events(writer, states, target, target_supports_cursors);
+  write_events(writer, states, target);
   end_slice_after(batch);
   return states;
 }
 
 void recovery::node_side::write_events(const tail_writer& writer,
                                        session_recovery::session_states& states,
-                                       const node_id& target, bool sends_ahead) {
-  for (const event_ptr& event : writer.events()) {
-    states.events.push_back(
-        sends_ahead
-            ? session_recovery::session_states::event{event->offset, /*may_compress=*/true, {}}
-            : write_event(*event));
-  }
-  if (!sends_ahead) return;
+                                       const node_id& target) {
+  for (const event_ptr& event : writer.events())
+    states.events.push_back({event->offset, /*may_compress=*/true, {}});
   // The lock keeps the commit of another lane from overtaking these events.
   const std::lock_guard lock(owner_.service_->sent_mutex);
   for (auto& part : owner_.service_->sent.send(target, writer.events(), part_.now()))
@@ -622,7 +617,7 @@ void recovery::node_side::install(const session_batch& batch,
     state.is_claimed = state.is_moving = false;
     state.data = std::move(*data);
     session_ptr indexed = part_.take(session->pid);
-    indexed->tail.account = read_account(carried.data).value_or(account_id());
+    indexed->tail.account = read_account(carried.data);
     part_.index_away(std::move(indexed));
     owner_.counts_.taken.fetch_add(1, std::memory_order_relaxed);
   }

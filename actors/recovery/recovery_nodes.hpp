@@ -85,7 +85,7 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   void release(const session_recovery::session_batch& batch, bool for_good) override;
   [[nodiscard]] std::optional<session_recovery::session_states> take(
       const session_recovery::session_batch& batch, const session_recovery::barrier_stamps& stamps,
-      const node_id& target, bool target_supports_cursors) override;
+      const node_id& target) override;
   [[nodiscard]] session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
                                                        bool is_asked_for) override;
   void install(const session_recovery::session_batch& batch,
@@ -99,10 +99,9 @@ class recovery::node_side final : private session_recovery::session_handover::dr
                                      const session_data& data) const;
   void end_slice_after(const session_recovery::session_batch& batch);
   void note_offered(const std::vector<session_recovery::offered_session>& sessions);
-  /// Lists the writer's events in `states`. With `sends_ahead`, the list has only their offsets,
-  /// and the events go to the target in messages of their own.
+  /// Sends the writer's events to the target, and lists their offsets in `states`.
   void write_events(const tail_writer& writer, session_recovery::session_states& states,
-                    const node_id& target, bool sends_ahead);
+                    const node_id& target);
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
   /// Returns the stamps with this node's id replaced by the empty id, which its events have in the
   /// log.

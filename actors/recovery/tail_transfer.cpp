@@ -28,6 +28,8 @@ void tail_writer::write(const carried_tail& tail, session_states::session& outpu
   }
 }
 
+namespace {
+
 session_states::event write_event(const stored_event& event) {
   session_states::event encoded;
   encoded.offset = event.offset;
@@ -37,6 +39,8 @@ session_states::event write_event(const stored_event& event) {
   }
   return encoded;
 }
+
+}  // namespace
 
 std::vector<session_recovery::session_events> sent_events::send(const node_id& target,
                                                                 std::span<const event_ptr> events,

@@ -34,8 +34,6 @@ class tail_writer {
   boost::unordered_flat_map<recovery_offset, std::uint32_t> indexes_;
 };
 
-[[nodiscard]] session_recovery::session_states::event write_event(const stored_event& event);
-
 /// Builds the tail of `session`. `events` has the decoded event for each of `states.events`, or
 /// null if this node lacks it. The tail begins after its last missing event.
 [[nodiscard]] carried_tail read_tail(const session_recovery::session_states::session& session,

@@ -88,8 +88,9 @@ class cursor_table {
   /// all sockets of `nsp` if `rooms` is empty.
   void hear_removal(const node_id& origin, std::uint64_t serial, std::string_view nsp,
                     const std::vector<std::string>& rooms);
-  /// Notes a broadcast or removal without a serial, from release 0.3. No cursor can tell whether
-  /// its sessions had that message, so all open cursors of the origin become `lacks_removals`.
+  /// Notes a removal without a serial, which the origin has issued before it met this node. No
+  /// cursor can tell whether its sessions had that removal, so all open cursors of the origin
+  /// become `lacks_removals`.
   void hear_uncounted(const node_id& origin);
   [[nodiscard]] const origin_serials& heard() const { return last_serials_; }
 

@@ -4,19 +4,8 @@
 
 #include "runtime/base/field_codec.hpp"
 
-#include <algorithm>
-
 namespace gossamer::session_recovery {
 namespace {
-
-/// Returns true if a message has the fields that older releases lack: if they are set when it is
-/// written, and if bytes are left when it is read.
-bool has_later_fields(const wire::field_writer&, bool are_set) {
-  return are_set;
-}
-bool has_later_fields(const wire::field_reader& reader, bool) {
-  return !reader.is_at_end();
-}
 
 /// A time travels as microseconds of its clock.
 void time_field(wire::field_writer& writer, time_point time) {
@@ -86,9 +75,6 @@ void fields(Io& io, session_states::session& session) {
 template <class Io>
 void fields(Io& io, find_session& message) {
   io(message.target_number, message.claim);
-  const bool is_dated =
-      message.sent_at != time_point{} || message.claim.presented_at != time_point{};
-  if (!has_later_fields(io, is_dated)) return;
   time_field(io, message.claim.presented_at);
   time_field(io, message.sent_at);
 }
@@ -101,16 +87,14 @@ void fields(Io& io, no_session& message) {
 template <class Io>
 void fields(Io& io, session_offer& message) {
   io(message.number, message.source_number, message.is_asked_for, message.batch);
-  auto& sessions = message.batch.sessions;
-  if (!has_later_fields(io, std::ranges::any_of(sessions, &offered_session::has_left_own_room)))
-    return;
-  for (auto& session : sessions) io(session.has_left_own_room);
+  // Release 0.8 leaves these flags out if none is set.
+  for (auto& session : message.batch.sessions) wire::later_fields(io, session.has_left_own_room);
 }
 
 template <class Io>
 void fields(Io& io, offer_accepted& message) {
-  io(message.number, message.target_number, message.origins);
-  if (has_later_fields(io, message.knows_cursors)) io(message.knows_cursors);
+  bool knows_cursors = true;  // Release 0.8 uses no cursors with a target that does not say this.
+  io(message.number, message.target_number, message.origins, knows_cursors);
 }
 
 template <class Io>
@@ -120,9 +104,7 @@ void fields(Io& io, transfer_cancelled& message) {
 
 template <class Io>
 void fields(Io& io, transfer_committed& message) {
-  io(message.number, message.states.events, message.states.sessions);
-  if (!has_later_fields(io, message.cuts.has_value())) return;
-  io(message.cuts ? *message.cuts : message.cuts.emplace());
+  io(message.number, message.states.events, message.states.sessions, message.cuts);
   for (auto& session : message.states.sessions)
     io(session.is_from_start, session.unsent_count, session.cursors);
 }

@@ -33,8 +33,8 @@ struct offered_session {
   session_id pid;
   socket_id id;
   std::vector<std::string> rooms;
-  std::uint32_t left_ms = 0;       // The time until the session expires.
-  bool has_left_own_room = false;  // Releases before 0.6 neither send nor read this.
+  std::uint32_t left_ms = 0;  // The time until the session expires.
+  bool has_left_own_room = false;
   bool operator==(const offered_session&) const = default;
 };
 
@@ -95,7 +95,6 @@ struct session_states {
     std::uint64_t base = 0;  // The offset of the event that came before `events`.
     std::vector<run> events{};
     std::vector<value> data{};
-    // Release 0.3 knows none of the following fields.
     bool is_from_start = false;      // The session had no events before `events`.
     std::uint64_t unsent_count = 0;  // The number of events at the end that were never sent.
     std::vector<cursor_place> cursors{};
@@ -107,7 +106,7 @@ struct session_states {
 };
 
 /// Asks for a session whose client has come to the sender. `sent_at` and `claim.presented_at` are
-/// on the sender's steady clock, and are empty from release 0.3.
+/// on the sender's steady clock.
 struct find_session {
   std::uint64_t target_number = 0;
   session_claim claim;
@@ -135,8 +134,6 @@ struct offer_accepted {
   std::uint64_t number = 0;
   std::uint64_t target_number = 0;
   std::vector<node_id> origins;  // The ids are in ascending order.
-  /// True if the target supports cursors and `session_events`. Release 0.3 does not.
-  bool knows_cursors = false;
   bool operator==(const offer_accepted&) const = default;
 };
 /// Either node cancels the transfer, and the sessions stay with the source. `try_later` is false if
@@ -150,8 +147,7 @@ struct transfer_cancelled {
 struct transfer_committed {
   std::uint64_t number = 0;
   session_states states;
-  /// How far the sessions have each origin's events. It is set only if both nodes support cursors.
-  std::optional<std::vector<origin_cut>> cuts{};
+  std::vector<origin_cut> cuts{};  // How far the sessions have each origin's events.
   bool operator==(const transfer_committed&) const = default;
 };
 /// The sender, which is the target, now has the sessions.

@@ -42,8 +42,7 @@ time_point session_handover::wake_by(time_point due) {
 }
 
 bool session_handover::needs_barrier(const transfer& handover, const node_id& origin) const {
-  return !handover.peer_supports_cursors || origin == roster_.self || origin == handover.peer ||
-         origin == uncounted_origin_;
+  return origin == roster_.self || origin == handover.peer || origin == uncounted_origin_;
 }
 
 bool session_handover::awaits_barriers(const transfer& handover, time_point now) {
@@ -203,7 +202,6 @@ time_point session_handover::wake() const {
 // -- looking for a session ------------------------------------------------------------------------
 
 void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, time_point now) {
-  if (roster_.any(service_state::unsupported)) return driver_.fetched(waiter, fetch_result::absent);
   if (fetches_.size() >= fetches_max) return driver_.fetched(waiter, fetch_result::try_later);
   const auto number = next_number();
   auto& search = fetches_[number];
@@ -291,7 +289,7 @@ bool session_handover::may_begin(const transfer& handover, time_point now) {
     return id != uncounted_origin_ && needs_barrier(handover, id) &&
            !std::ranges::contains(handover.origins, id);
   };
-  return handover.peer_supports_cursors && std::ranges::none_of(own_origins, is_left_out) &&
+  return std::ranges::none_of(own_origins, is_left_out) &&
          now >=
              differs_since_.try_emplace(handover.peer, now).first->second + timeouts::node_answer();
 }
@@ -309,15 +307,11 @@ void session_handover::on(const node_id& sender, offer_accepted& message, time_p
   transfer& handover = outgoing->second;
   if (handover.peer_number) return;
   handover.peer_number = message.target_number;
-  handover.peer_supports_cursors = message.knows_cursors;
   handover.origins = std::move(message.origins);
   if (!may_begin(handover, now)) return cancel_outgoing(outgoing, now);
   handover.accepted_at = now;
-  handover.until = now + timeouts::transfer_step();
-  if (handover.peer_supports_cursors) {
-    handover.until += timeouts::living_answer();
-    handover.probe_at = wake_by(now + timeouts::origin_probe());
-  }
+  handover.until = now + timeouts::transfer_step() + timeouts::living_answer();
+  handover.probe_at = wake_by(now + timeouts::origin_probe());
   driver_.send_barrier(sender, handover.batch.nsp, message.target_number, message.number);
 }
 
@@ -342,10 +336,8 @@ void session_handover::commit_if_ready(transfers::iterator outgoing, time_point 
   transfer& handover = outgoing->second;
   if (handover.is_committed || awaits_barriers(handover, now)) return;
   GOSSAMER_CHECK(handover.peer_number.has_value());
-  auto cuts =
-      handover.peer_supports_cursors ? std::optional(cut_at_source(handover)) : std::nullopt;
-  auto states =
-      driver_.take(handover.batch, handover.stamps, handover.peer, handover.peer_supports_cursors);
+  auto cuts = cut_at_source(handover);
+  auto states = driver_.take(handover.batch, handover.stamps, handover.peer);
   if (!states) return cancel_outgoing(outgoing, now);
   driver_.send(handover.peer,
                transfer_committed{*handover.peer_number, std::move(*states), std::move(cuts)});
@@ -394,7 +386,7 @@ std::optional<node_id> session_handover::next_target(const std::string& nsp) {
       willing.push_back(peer.id);
     }
   }
-  if (willing.empty() || roster_.any(service_state::unsupported)) return std::nullopt;
+  if (willing.empty()) return std::nullopt;
   const auto is_silent = [this](const node_id& id) { return silent_.contains(id); };
   if (!std::ranges::all_of(willing, is_silent)) std::erase_if(willing, is_silent);
   return willing[(lane_ + ++batches_given_) % willing.size()];
@@ -435,10 +427,9 @@ void session_handover::on(const node_id& sender, session_offer& message, time_po
   const bool is_late = message.is_asked_for && fetch_entry == fetches_.end();
   if (is_late) {
     // For example, search 1 times out while its offer is under way, and the client's retry starts
-    // search 2. A source of release 0.3 answers search 2 with "absent", because the session is
-    // reserved for the offer, and the client would lose its session. So all open searches end with
-    // `try_later` instead. This node takes the offer as if unasked, and the next retry finds the
-    // session here.
+    // search 2. The source may hand the session over before it hears search 2, and then answers
+    // "absent", so the client would lose its session. So all open searches end with `try_later`
+    // instead. This node takes the offer as if unasked, and the next retry finds the session here.
     repeat_below_ = next_number();
     message.is_asked_for = false;
   }
@@ -477,8 +468,7 @@ void session_handover::accept(std::uint64_t number, transfer incoming) {
     if (peer.id != incoming.peer) driver_.request_barrier(peer.id, request);
   }
   driver_.send_barrier(incoming.peer, request.nsp, request.source_number, number);
-  driver_.send(incoming.peer, offer_accepted{request.source_number, number, incoming.origins,
-                                             /*knows_cursors=*/true});
+  driver_.send(incoming.peer, offer_accepted{request.source_number, number, incoming.origins});
   incoming_.emplace(number, std::move(incoming));
 }
 
@@ -490,14 +480,7 @@ void session_handover::on(const node_id& sender, transfer_committed& message, ti
   transfer& handover = incoming->second;
   handover.is_committed = true;
   handover.states = std::move(message.states);
-  handover.peer_supports_cursors = message.cuts.has_value();
-  if (message.cuts) {
-    handover.cuts = std::move(*message.cuts);
-  } else {
-    // Release 0.3 does not say what it has had from absent members.
-    for (const node_id& id : roster_.absent)
-      handover.cuts.push_back({id, 0, std::ranges::contains(handover.origins, id)});
-  }
+  handover.cuts = std::move(message.cuts);
   for (const origin_cut& cut : handover.cuts) {
     if (!cut.has_barrier && !needs_barrier(handover, cut.origin))
       std::erase(handover.origins, cut.origin);
@@ -523,7 +506,7 @@ void session_handover::install_if_ready(transfers::iterator incoming, time_point
   }
   // A member that the source did not know may have broadcast before it met this node.
   for (const auto& peer : roster_.peers) {
-    if (handover.peer_supports_cursors && peer.first_serial != 0 &&
+    if (peer.first_serial != 0 &&
         !std::ranges::contains(handover.cuts, peer.id, &origin_cut::origin))
       handover.cuts.push_back({peer.id, 0, /*has_barrier=*/false});
   }

@@ -13,8 +13,7 @@
 // source's rooms until then. So each event counts at exactly one of the two nodes.
 //
 // Neither node waits long for the barrier of a third member. That member's events are then divided
-// by their *serials*, their sequence numbers; see cursor_table.hpp. Release 0.3 cannot do that. If
-// either node runs it, both need the same origins, and all barriers.
+// by their *serials*, their sequence numbers; see cursor_table.hpp.
 //
 // The source has the sessions until it commits. It cancels if the members change before that, and
 // the transfer is tried again. After the commit, a failure of the target ends the sessions. So a
@@ -87,11 +86,9 @@ class session_handover {
     virtual void release(const session_batch& batch, bool for_good) = 0;
     /// Removes the sessions from the source, and returns them without the events after the
     /// barriers. Returns no value, and removes nothing, if they cannot move yet.
-    /// `target_supports_cursors` is false for release 0.3.
     [[nodiscard]] virtual std::optional<session_states> take(const session_batch& batch,
                                                              const barrier_stamps& stamps,
-                                                             const node_id& target,
-                                                             bool target_supports_cursors) = 0;
+                                                             const node_id& target) = 0;
 
     /// Begins to record events for the sessions, and tells the other nodes their rooms. Returns
     /// `arrived` on success.
@@ -180,8 +177,7 @@ class session_handover {
     std::uint64_t waiter = 0;  // At the target: the `waiter` of the fetch, if `is_asked_for`.
     session_states states{};   // At the target: the sessions from the commit.
     origin_serials serials{};
-    bool peer_supports_cursors = false;  // False for release 0.3.
-    std::vector<origin_cut> cuts{};      // At the target: the source's cuts from the commit.
+    std::vector<origin_cut> cuts{};  // At the target: the source's cuts from the commit.
     time_point accepted_at{};
     time_point probe_at = time_point::max();
   };

@@ -221,7 +221,7 @@ std::variant<session_recovery::offered_session, fetch_result> scale_node::reserv
 }
 
 std::optional<session_recovery::session_states> scale_node::take(
-    const session_batch& batch, const session_recovery::barrier_stamps&, const node_id&, bool) {
+    const session_batch& batch, const session_recovery::barrier_stamps&, const node_id&) {
   change_room(batch.sessions.at(0).rooms.at(0), false);
   session_recovery::session_states states;
   states.sessions.emplace_back().is_whole = true;

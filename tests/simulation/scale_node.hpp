@@ -73,7 +73,7 @@ class scale_node final : public service_node, private session_recovery::session_
   void release(const session_recovery::session_batch&, bool) override { fail(); }
   std::optional<session_recovery::session_states> take(const session_recovery::session_batch& batch,
                                                        const session_recovery::barrier_stamps&,
-                                                       const node_id&, bool) override;
+                                                       const node_id&) override;
   session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
                                          bool) override;
   void install(const session_recovery::session_batch&, session_recovery::session_states,

@@ -186,9 +186,8 @@ void session_load::try_claim(std::uint64_t waiter) {
   const auto found = sessions_.find(pid);
   if (found == sessions_.end()) {
     ++fetches_count_;
-    return lanes_.post(lane_in(waiter), [this, pid, waiter] {
-      core().fetch({"/", pid, 0}, waiter, node_.now());
-    });
+    return lanes_.post(lane_in(waiter),
+                       [this, pid, waiter] { core().fetch({"/", pid, 0}, waiter, node_.now()); });
   }
   session& one = found->second;
   if (one.is_moving()) {
@@ -388,8 +387,7 @@ void session_load::release(const session_batch& batch, bool for_good) {
 }
 
 std::optional<session_states> session_load::take(const session_batch& batch,
-                                                 const barrier_stamps& stamps, const node_id&,
-                                                 bool) {
+                                                 const barrier_stamps& stamps, const node_id&) {
   session_states states;
   for (const auto& offered : batch.sessions) {
     const session& one = sessions_.at(offered.pid);

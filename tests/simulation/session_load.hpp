@@ -89,7 +89,7 @@ class session_load final : public cluster::service,
   void release(const session_recovery::session_batch& batch, bool for_good) override;
   std::optional<session_recovery::session_states> take(
       const session_recovery::session_batch& batch, const session_recovery::barrier_stamps& stamps,
-      const node_id& target, bool knows_cursors) override;
+      const node_id& target) override;
   session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
                                          bool is_asked_for) override;
   void install(const session_recovery::session_batch& batch,

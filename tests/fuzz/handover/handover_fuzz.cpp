@@ -47,8 +47,8 @@ class session_host final : public session_handover::driver {
     return {"/", {std::get<offered_session>(reserve(some_claim()))}};
   }
   void release(const session_batch&, bool) override { GOSSAMER_CHECK(reserved_count-- != 0); }
-  std::optional<session_states> take(const session_batch&, const barrier_stamps&, const node_id&,
-                                     bool) override {
+  std::optional<session_states> take(const session_batch&, const barrier_stamps&,
+                                     const node_id&) override {
     GOSSAMER_CHECK(reserved_count-- != 0);
     return session_states{{}, {{}}};
   }
@@ -107,7 +107,7 @@ class entity_driver final : public sharding::driver {
 
 class driver {
  public:
-  driver() { set_roster("\3"); }
+  driver() { set_roster("\2"); }
 
   void step(std::uint8_t wait, std::uint8_t what, std::string_view input) {
     pass(milliseconds(wait * wait / 8));
@@ -177,7 +177,7 @@ class driver {
     cluster::roster now{self, true};
     for (const char state : states.substr(0, 2)) {
       now.peers.push_back({{0, 2 + now.peers.size()},
-                           cluster::service_state(static_cast<std::uint8_t>(state) % 5)});
+                           cluster::service_state(static_cast<std::uint8_t>(state) % 4)});
     }
     sessions_.set_roster(now, now_);
     entities_.set_roster(now, now_);

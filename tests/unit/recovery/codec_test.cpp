@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +24,7 @@ golden<session_message> golden_session_messages() {
       {session_offer{5, 6, true, {"/", {{pid, id, {"a", "bc"}, 300, true}}}},
        "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"
        "\001"s},
-      {offer_accepted{5, 6, {{1, 2}, {3, 4}}, true}, "\003\005\006\002\001\002\003\004\001"s},
+      {offer_accepted{5, 6, {{1, 2}, {3, 4}}}, "\003\005\006\002\001\002\003\004\001"s},
       {transfer_cancelled{5, false}, "\004\005\000"s},
       {transfer_committed{5, states, std::vector<origin_cut>{{{1, 2}, 7, true}}},
        "\005\005\001\011\001\001\000\00242\001\001\001\010\001\000\001\001\001t\002{}\001\001b"
@@ -37,13 +36,10 @@ golden<session_message> golden_session_messages() {
 }
 
 TEST(SessionCodec, WritesAndReadsTheGoldenBytesOfEachMessage) {
-  const std::set of_release_0_3{
-      "\000\254\002\001/pppppppppppppppppppp\007"s, "\003\005\006\002\001\002\003\004"s,
-      "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"s,
-      "\005\005\001\011\001\001\000\00242\001\001\001\010\001\000\001\001\001t\002{}\001\001b"s};
-  expect_golden(golden_session_messages(), decode_session_message, of_release_0_3);
-  for (const auto& one : of_release_0_3)
-    EXPECT_EQ(encode(decode_session_message(one).value()).view(), one);
+  // Release 0.8 leaves out the last flags of an offer if none is set.
+  const auto short_offer =
+      "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"s;
+  expect_golden(golden_session_messages(), decode_session_message, {short_offer});
 }
 
 TEST(SessionCodec, RefusesARunBeyondTheEvents) {

@@ -140,7 +140,7 @@ TEST_F(CursorTable, EndsASessionThatAForgottenRemovalMaySelect) {
   EXPECT_EQ(arrive("a").at(0)->state, cursor_state::lacks_removals);
 }
 
-TEST_F(CursorTable, EndsSessionsIfTheOriginHasNoSerials) {
+TEST_F(CursorTable, EndsSessionsAtARemovalWithoutASerial) {
   const auto cursors = arrive("a");
   table.hear_uncounted(third);
   EXPECT_TRUE(table.take().lacks_removals);

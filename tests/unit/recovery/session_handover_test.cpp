@@ -30,8 +30,8 @@ class session_node : public ::testing::Test, public session_handover::driver {
   void release(const session_batch&, bool for_good) override {
     told.emplace_back(for_good ? "end" : "release");
   }
-  std::optional<session_states> take(const session_batch&, const barrier_stamps&, const node_id&,
-                                     bool) override {
+  std::optional<session_states> take(const session_batch&, const barrier_stamps&,
+                                     const node_id&) override {
     told.emplace_back("take");
     return states;
   }
@@ -62,10 +62,10 @@ class session_node : public ::testing::Test, public session_handover::driver {
     return last<offer_accepted>().target_number;
   }
   /// Offers to `there`, which accepts with these origins. Returns this node's number.
-  std::uint64_t begin_to_give(std::vector<node_id> origins, bool knows_cursors = false) {
+  std::uint64_t begin_to_give(std::vector<node_id> origins) {
     core.receive(there, find_session{76, {}}, t0);
     const auto number = last<session_offer>().source_number;
-    core.receive(there, offer_accepted{number, 77, std::move(origins), knows_cursors}, t0);
+    core.receive(there, offer_accepted{number, 77, std::move(origins)}, t0);
     return number;
   }
 
@@ -82,14 +82,11 @@ class session_node : public ::testing::Test, public session_handover::driver {
 };
 using SessionHandover = session_node;
 
-TEST_F(SessionHandover, AsksNobodyBesideAPeerWithoutBarriers) {
-  core.set_roster(
-      roster_with({{there, service_state::present}, {third, service_state::unsupported}}), t0);
+TEST_F(SessionHandover, EndsItsSessionsWhenItLeavesIfNoPeerCanTakeThem) {
+  core.set_roster(roster_with({{there, service_state::absent}}), t0);
 
-  core.fetch({}, 1, t0);
   core.leave(t0);
 
-  EXPECT_EQ(ended, results{fetch_result::absent});
   EXPECT_EQ(told, words{"end"});
   EXPECT_TRUE(sent.empty());
   EXPECT_TRUE(core.has_left());
@@ -229,7 +226,7 @@ TEST_F(SessionHandover, DiscardsACommitWithTooFewSessions) {
   EXPECT_EQ(told, (words{"prepare", "discard"}));
 }
 
-TEST_F(SessionHandover, KeepsASessionIfATargetWithoutCursorsKnowsOtherOrigins) {
+TEST_F(SessionHandover, KeepsASessionAtFirstIfTheTargetKnowsOtherOrigins) {
   begin_to_give({here, there, third});
 
   EXPECT_EQ(told, words{"release"});
@@ -239,7 +236,7 @@ TEST_F(SessionHandover, KeepsASessionIfATargetWithoutCursorsKnowsOtherOrigins) {
 TEST_F(SessionHandover, KeepsASessionIfABarrierIsLate) {
   core.barrier(here, begin_to_give({here, there}), 1, t0);
 
-  core.tick(t0 + timeouts::transfer_step());
+  core.tick(t0 + timeouts::transfer_step() + timeouts::living_answer());
 
   EXPECT_EQ(told, words{"release"});
   EXPECT_TRUE(core.is_idle());
@@ -248,7 +245,7 @@ TEST_F(SessionHandover, KeepsASessionIfABarrierIsLate) {
 TEST_F(SessionHandover, CutsASilentOriginByItsSerialAndWaitsLessNextTime) {
   core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
   for (const duration wait : {timeouts::node_answer(), timeouts::short_answer()}) {
-    const auto number = begin_to_give({here, there, third}, true);
+    const auto number = begin_to_give({here, there, third});
     core.barrier(there, number, 1, t0, {{there, 4}});
     core.barrier(here, number, 2, t0, {{there, 5}, {third, 9}});
     core.tick(t0 + wait - session_handover::retry_pause);
@@ -264,7 +261,7 @@ TEST_F(SessionHandover, CutsASilentOriginByItsSerialAndWaitsLessNextTime) {
 TEST_F(SessionHandover, NeedsTheBarrierOfAnOriginWithoutSerials) {
   core.require_barriers_of(third);
   core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
-  const auto number = begin_to_give({here, there, third}, true);
+  const auto number = begin_to_give({here, there, third});
   for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
 
   core.tick(t0 + timeouts::transfer());
@@ -299,7 +296,7 @@ TEST_F(SessionHandover, OpensACursorForAnOriginThatItMeetsDuringTheTransferIfTha
 
 TEST_F(SessionHandover, WaitsLongerForAnOriginThatTheTargetHears) {
   core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
-  const auto number = begin_to_give({here, there, third}, true);
+  const auto number = begin_to_give({here, there, third});
   for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
   core.receive(there, barriers_seen{number, {third}}, t0);
 
