@@ -28,7 +28,8 @@ using cluster::priority;
 namespace {
 
 constexpr auto any_number = ~std::uint64_t{0};
-/// The release that has last added frames.
+/// The release that has last added frames. Release 0.8 sends those frames only to nodes whose hello
+/// ends with this byte.
 constexpr char own_release = 8;
 
 std::string frame_of(actor_frame kind) {
@@ -142,13 +143,11 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   return matches;
 }
 
-// Earlier releases do not tell the types of their actors, so these are taken on trust.
 bool actor_router::has_interface(const caf::node_id& node, const named_actor& holder,
                                  const actor_interface& wanted) {
   const auto member_id = names_.member_with(node);
   const std::lock_guard lock(mutex_);
-  return member_id &&
-         (old_releases_.contains(*member_id) || interfaces_.includes(*member_id, holder, wanted));
+  return member_id && interfaces_.includes(*member_id, holder, wanted);
 }
 
 std::string actor_router::interface_frame(const named_actor& holder,
@@ -159,12 +158,6 @@ std::string actor_router::interface_frame(const named_actor& holder,
   auto frame = frame_of(actor_frame::interface);
   actor_interfaces::put(frame, holder, hashes);
   return frame;
-}
-
-bool actor_router::has_release(const node_id& member_id, int release) {
-  const std::lock_guard lock(mutex_);
-  const auto entry = old_releases_.find(member_id);
-  return entry == old_releases_.end() || entry->second >= release;
 }
 
 caf::strong_actor_ptr actor_router::own_actor(caf::actor_id actor) {
@@ -236,9 +229,8 @@ void actor_router::send_by_id(node::node_port& port, remote_proxy& target,
     report_drop(target.home(), /*affects_clients=*/true);
 }
 
-caf::error actor_router::append_addresses(const node_id& target, const caf::node_id& target_system,
-                                          const caf::strong_actor_ptr& sender,
-                                          std::vector<char>& frame) {
+void actor_router::append_addresses(const caf::node_id& target_system,
+                                    const caf::strong_actor_ptr& sender, std::vector<char>& frame) {
   std::string addresses;
   if (is_local(sender)) put_address_of(addresses, {}, sender);
   for (const encoded_handle& handle : handles_in({frame.data(), frame.size()}, own_node_)) {
@@ -248,12 +240,6 @@ caf::error actor_router::append_addresses(const node_id& target, const caf::node
     }
     const caf::node_id node = node_in(system_, handle.node);
     auto proxy = proxies_.get(node, handle.actor);
-    if (proxy == nullptr) {
-      const bool is_sender =
-          sender != nullptr && sender->id() == handle.actor && sender->node() == node;
-      if (!is_sender && !has_release(target, 7))
-        return error_with(errc::not_supported, "release 0.6 cannot get an ended actor's handle");
-    }
     if (proxy == nullptr || as_proxy(proxy).socket() == nullptr) {
       if (const auto lost = lost_sockets_.of(node, handle.actor); !lost.empty())
         proxy = lost.front();
@@ -261,7 +247,6 @@ caf::error actor_router::append_addresses(const node_id& target, const caf::node
     if (node != target_system) put_address_of(addresses, handle.node, proxy);
   }
   frame.insert(frame.end(), addresses.begin(), addresses.end());
-  return {};
 }
 
 void actor_router::learn_addresses(const node_id& sender, wire::reader addresses) {
@@ -321,9 +306,8 @@ void actor_router::send_hello(const node_id& target, bool wants_reply) {
   std::vector<char> frame{static_cast<char>(actor_frame::hello), static_cast<char>(wants_reply)};
   caf::binary_serializer sink(&unit_, frame);
   auto system_id = system_.node();
-  (void)sink(view_.now(), system_id);
-  (void)sink(peers_[target].own_meeting);  // Releases up to 0.6 neither send nor read this field.
-  frame.push_back(own_release);            // Releases up to 0.7 neither send nor read this field.
+  (void)sink(view_.now(), system_id, peers_[target].own_meeting);
+  frame.push_back(own_release);
   send_control(target, bytes(frame.data(), frame.size()));
   constexpr std::size_t frame_bytes = 32U << 10U;
   auto names = frame_of(actor_frame::names);
@@ -389,7 +373,6 @@ void actor_router::gone(const node_id& member_id) {
   changed();
   {
     const std::lock_guard lock(mutex_);
-    old_releases_.erase(member_id);
     interfaces_.forget(member_id);
   }
   if (const auto peer_system = names_.forget(member_id)) lose_proxies(peer_system);
@@ -483,14 +466,9 @@ void actor_router::on_hello(const node_id& sender, wire::reader frame) {
   const auto rest = frame.take(frame.left());
   std::uint64_t number = 0;
   caf::node_id peer_system;
-  caf::binary_deserializer source(&unit_, rest.data(), rest.size());
-  if (source(number, peer_system) || !peer_system) return;
   std::uint64_t meeting = 0;
-  if (const bool lacks_meeting = static_cast<bool>(source(meeting));
-      lacks_meeting || source.remaining() == 0) {
-    const std::lock_guard lock(mutex_);
-    old_releases_[sender] = lacks_meeting ? 6 : 7;
-  }
+  caf::binary_deserializer source(&unit_, rest.data(), rest.size());
+  if (source(number, peer_system, meeting) || !peer_system) return;
   // A hello shows that the sender counts this node as a member. This node's view now gets a higher
   // number than the sender's, so that a new owner of a key here outranks an old owner there.
   view_.heard(number);
@@ -525,8 +503,7 @@ void actor_router::on_watch(const node_id& sender, caf::actor_id actor) {
   };
   const auto handle = own_actor(actor);
   if (handle == nullptr) return report_end(caf::exit_reason::unknown);
-  // The handle has come without an address if the socket was still connecting, or if a node of
-  // release 0.6 has passed it on.
+  // The handle has come without an address if the socket was still connecting.
   if (auto* const local_socket = dynamic_cast<addressed_actor*>(handle->get())) {
     local_socket->when_addressed([weak = weak_from_this(), sender, actor](const auto& address) {
       auto frame = frame_of(actor_frame::sockets);
@@ -574,13 +551,10 @@ void actor_router::send(remote_proxy& target, caf::mailbox_element_ptr message) 
   const auto kind = message->stages.empty() ? actor_frame::envelope : actor_frame::staged_envelope;
   std::vector<char> frame{static_cast<char>(kind)};
   auto error = encode_envelope(system_, target.id(), target.node(), *message, frame);
-  if (!error && kind == actor_frame::staged_envelope && !has_release(target.home(), 8))
-    error =
-        error_with(errc::not_supported, "releases up to 0.7 cannot compose actors across nodes");
   if (!error && frame.size() > envelope_bytes_max) {
     error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
   }
-  if (!error) error = append_addresses(target.home(), target.node(), message->sender, frame);
+  if (!error) append_addresses(target.node(), message->sender, frame);
   // Only the batches of a stream are large. Its other messages must arrive, or it would hang.
   const bool is_urgent = id.is_response() || message->is_high_priority() || id.is_stream_message();
   if (error || !is_urgent || frame.size() > urgent_bytes_max) {
@@ -637,7 +611,7 @@ void actor_router::send_to_room(const room_address& room, const caf::strong_acto
   auto error = encode_envelope(system_, 0, {}, *message, frame);
   if (!error && frame.size() > envelope_bytes_max)
     error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
-  if (!error) error = append_addresses({}, {}, sender, frame);
+  if (!error) append_addresses({}, sender, frame);
   if (!error && !node_.pressure->admit(frame.size(), priority::data))
     error = error_with(errc::link_full, "to another node");
   if (is_local(sender)) known_actors_.add(sender);
@@ -660,10 +634,6 @@ void actor_router::send_room_frame(node::node_port& port, const room_address& ro
     outgoing.target = member_id;
     if (error) {
       refuse_outgoing(outgoing, error);
-    } else if (!has_release(member_id, 8)) {
-      refuse(error_with(errc::not_supported,
-                        "releases up to 0.7 take only events for a room's actors"),
-             nullptr, {});
     } else {
       send_frame(outgoing);
     }

@@ -116,7 +116,6 @@ class actor_router final : public remote_actors,
   /// typed.
   [[nodiscard]] static std::string interface_frame(const named_actor& holder,
                                                    const caf::strong_actor_ptr& actor);
-  [[nodiscard]] bool has_release(const node_id& member_id, int release);
   /// Counts and logs a message that is not delivered, and sends the error to `requester`, if any.
   void refuse(const caf::error& error, const caf::strong_actor_ptr& requester, caf::message_id id);
   /// Refuses a message for another node. If no requester gets the error, that node gets a gap.
@@ -135,11 +134,8 @@ class actor_router final : public remote_actors,
   [[nodiscard]] std::shared_ptr<node::node_port> port_for(std::string_view scope);
   void send_by_id(node::node_port& port, remote_proxy& target, caf::mailbox_element& message);
   /// Appends the addresses of the sender and of the sockets in an envelope.
-  /// Errors: `errc::not_supported`, if a handle would arrive empty at a node of release 0.6.
-  [[nodiscard]] caf::error append_addresses(const node_id& target,
-                                            const caf::node_id& target_system,
-                                            const caf::strong_actor_ptr& sender,
-                                            std::vector<char>& frame);
+  void append_addresses(const caf::node_id& target_system, const caf::strong_actor_ptr& sender,
+                        std::vector<char>& frame);
   /// Gives the proxies their addresses. Call it after each decoding, because it also forgets the
   /// proxies that were made for unknown nodes.
   void learn_addresses(const node_id& sender, wire::reader addresses);
@@ -197,11 +193,9 @@ class actor_router final : public remote_actors,
   std::atomic<bool> is_open_{false};
   handoff_queue<outgoing_frame> outbox_;
   std::string own_node_;  // CAF's id of this node, as CAF writes it. It is set before `is_open_`.
-  std::mutex mutex_;      // It guards the next four members.
+  std::mutex mutex_;      // It guards the next three members.
   /// The nodes for which an empty frame waits in the outbox, and whether it affects clients.
   std::map<node_id, bool> gaps_;
-  /// The members of earlier releases: 6 stands for all up to 0.6, and 7 for 0.7.
-  std::map<node_id, int> old_releases_;
   actor_interfaces interfaces_;
   std::vector<std::weak_ptr<room_actors>> rooms_;
 

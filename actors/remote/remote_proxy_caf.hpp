@@ -37,11 +37,9 @@ enum class actor_frame : std::uint8_t {
   names = 5,     // Actors of the sender have got or lost these names.
   told = 6,      // The list of names that `hello` began is complete.
   new_view = 7,  // The sender's view of the members has a new number.
-  // Releases up to 0.6 skip the following frames.
-  sockets = 8,  // Actors of the sender are the sockets with these addresses.
-  link = 9,     // An actor of the sender has linked to an actor of the receiver.
+  sockets = 8,   // Actors of the sender are the sockets with these addresses.
+  link = 9,      // An actor of the sender has linked to an actor of the receiver.
   unlink = 10,
-  // Releases up to 0.7 skip the following frames.
   staged_envelope = 11,  // An envelope whose result goes on to further actors.
   room_envelope = 12,    // An envelope for the actors in a room.
   interface = 13,        // The actor with a name is typed, and has these signatures.

@@ -43,8 +43,6 @@ struct lone_node {
     return matches.empty() ? caf::actor() : matches.front();
   }
   void receive(const node_id& from, std::string frame) {
-    // A hello of release 0.6 lacks the last two fields.
-    if (has_old_peer && frame.starts_with('\4')) frame.resize(frame.size() - 9);
     (void)runtime.lanes().service().post([this, from, frame = std::move(frame)] {
       heard.push_back(frame);
       actors->receive(from, frame);
@@ -56,7 +54,6 @@ struct lone_node {
   std::shared_ptr<detail::remote_actors> actors =
       detail::make_remote_actors(runtime.system(), runtime.lanes());
   std::vector<std::string> heard;
-  bool has_old_peer = false;
 };
 
 struct two_lone_nodes {
@@ -117,30 +114,16 @@ std::string damaged(std::string frame, std::mt19937& random) {
   return frame;
 }
 
-// Release 0.6 would decode such a handle as an empty one, and crash when it monitors that.
-TEST(OldPeer, GetsNoHandleOfAnEndedActor) {
+// Release 0.8 refuses to send some frames to a node whose hello lacks this byte.
+TEST(ActorHello, EndsWithTheRelease) {
   two_lone_nodes both;
-  both.b.has_old_peer = true;
   both.meet();
-  const auto acceptor = []() -> caf::behavior { return {[](const caf::actor&) { return true; }}; };
-  both.a.actors->add("stays", both.a.runtime.system().spawn(acceptor));
-  both.a.actors->add("ends", both.a.runtime.system().spawn(acceptor));
-  caf::actor ending;
-  ASSERT_TRUE(eventually([&] { return static_cast<bool>(ending = both.b.find("ends")); }));
-  caf::scoped_actor self(both.b.runtime.system());
-  const auto pass_handle = [&] {
-    std::string outcome;
-    self->request(both.b.find("stays"), testing::patience, ending)
-        .receive([&](bool) { outcome = "accepted"; },
-                 [&](const caf::error& error) { outcome = to_string(error); });
-    return outcome;
-  };
-  EXPECT_EQ(pass_handle(), "accepted");
-  self->monitor(ending);
-  self->send_exit(ending, caf::exit_reason::kill);
-  self->receive([](const caf::down_msg&) {});
-  EXPECT_NE(pass_handle().find("release 0.6"), std::string::npos);
-  both.a.actors->remove("stays");
+  EXPECT_EQ(both.converse(), "hello heard");
+  std::vector<std::string> frames;
+  both.a.on_service([&] { frames = both.a.heard; });
+  const auto hello = std::ranges::find(frames, '\4', [](const auto& frame) { return frame[0]; });
+  ASSERT_NE(hello, frames.end());
+  EXPECT_EQ(hello->back(), 8);
 }
 
 TEST(DamagedLetters, HarmNobody) {
