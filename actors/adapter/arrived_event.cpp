@@ -16,8 +16,7 @@ const socketio::packet* arrived_event::open(const selection_job& job) const {
   opened_([&] {
     auto packet = socketio::event_in(image_);
     if (!packet) return;
-    // Redis, older nodes and nodes with another parser may send an event that the default parser
-    // cannot encode.
+    // Redis and nodes with another parser may send an event that the default parser cannot encode.
     if (job.nsp.address().parser == nullptr &&
         !socketio::fits_default_parser(packet->payload, image_.attachments.size())) {
       job.nsp.server().log().debug("event dropped nsp={} event={} code=bad_arguments",

@@ -24,10 +24,9 @@ enum parameter : std::size_t {
   revision = 5,
   base64 = 6,
   jsonp = 7,
-  count = 8,
+  confirms = 8,
+  count = 9,
 };
-// The offset of `is_confirmed_later`. Nodes of older releases do not send this byte.
-constexpr std::size_t confirms = count;
 
 // This byte ends each field of a WebSocket upgrade. No field can contain it.
 constexpr char separator = '\0';
@@ -40,7 +39,7 @@ auto fields_of(Request& request) {
 }  // namespace
 
 bytes parameters_of(const session_request& request, std::string_view entrance) {
-  std::array<char, count + 1> encoded{};
+  std::array<char, count> encoded{};
   encoded[request_type] = static_cast<char>(request.type);
   encoded[octets] = static_cast<char>(request.octet_stream);
   encoded[method] = static_cast<char>(request.parameters.method);
@@ -56,7 +55,7 @@ bytes parameters_of(const session_request& request, std::string_view entrance) {
 }
 
 std::string_view entrance_in(std::string_view parameters) {
-  return parameters.substr(std::min(parameters.size(), confirms + 1));
+  return parameters.substr(std::min(parameters.size(), std::size_t{count}));
 }
 
 std::optional<session_request> request_with(std::string_view parameters) {
@@ -67,6 +66,7 @@ std::optional<session_request> request_with(std::string_view parameters) {
       1,
       2,
       4,
+      1,
       1,
       1};
   if (parameters.size() < count) return std::nullopt;
@@ -85,7 +85,7 @@ std::optional<session_request> request_with(std::string_view parameters) {
   request.parameters.base64 = parameters[base64] != 0;
   request.parameters.jsonp = parameters[jsonp] != 0;
   request.parameters.has_sid = true;
-  request.is_confirmed_later = parameters.size() > confirms && parameters[confirms] != 0;
+  request.is_confirmed_later = parameters[confirms] != 0;
   return request;
 }
 

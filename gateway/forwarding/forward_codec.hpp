@@ -18,8 +18,7 @@ namespace gossamer::forwarding {
 /// request has passed; see `session_forwarder::set_entrance`.
 [[nodiscard]] bytes parameters_of(const transport::session_request& request,
                                   std::string_view entrance = {});
-/// Returns the `entrance` that was given to `parameters_of`. It is empty if a release before 0.6
-/// has encoded the parameters.
+/// Returns the `entrance` that was given to `parameters_of`.
 [[nodiscard]] std::string_view entrance_in(std::string_view parameters);
 [[nodiscard]] std::optional<transport::session_request> request_with(std::string_view parameters);
 

@@ -35,7 +35,7 @@ std::string readiness::own_obstacle() const {
   if (is_stopping()) return "the server stops";
   if (!serves_) return "the server does not listen yet";
   if (const auto view = cluster_.view()) {
-    if (!view->name_holder.empty()) return "its name belongs to the node at " + view->name_holder;
+    if (!view->stay_out_reason.empty()) return view->stay_out_reason;
     if (view->has_lost_address) return "the machine has lost the node's address";
     if (!view->yields_to.empty()) return "the node has no link to " + view->yields_to;
   }

@@ -24,7 +24,7 @@ std::vector<control::node_clients> nodes_in(const cluster::request_outcome& outc
     if (node) nodes.push_back(*node);
   }
   for (const auto& silent_node : outcome.missing) {
-    nodes.push_back({silent_node.name, 0, "it does not answer, or is of an older release"});
+    nodes.push_back({silent_node.name, 0, "it does not answer"});
   }
   return nodes;
 }

@@ -26,7 +26,7 @@ struct trace_filter {
   std::string room;
   std::string socket;
   bool shows_payloads = false;
-  /// A key of affinity, which matches a note's detail `key`. Release 0.5 sends no such member.
+  /// A key of affinity, which matches a note's detail `key`.
   std::optional<std::string> key{};
 
   [[nodiscard]] bool is_valid() const;
@@ -42,9 +42,8 @@ BOOST_DESCRIBE_STRUCT(trace_filter, (), (id, user, room, socket, shows_payloads,
 
 template <class Io>
 void fields(Io& io, trace_filter& filter) {
-  io(filter.id, filter.user, filter.room, filter.socket, filter.shows_payloads);
   std::string key = filter.key.value_or("");
-  wire::later_fields(io, key);
+  io(filter.id, filter.user, filter.room, filter.socket, filter.shows_payloads, key);
   if (std::same_as<Io, wire::field_reader> && !key.empty()) filter.key = std::move(key);
 }
 

@@ -58,8 +58,7 @@ std::optional<std::string> trace_service::poll(const trace_filter& filter) {
     if (peer.state == cluster::service_state::unknown) continue;
     const auto [due, is_new] = trace.renew_at.try_emplace(peer.id, now);
     if (is_new && !peer.serves())
-      trace.lines += missing_line(
-          peer.id, "it is starting, has another path or cluster_scope, or is of an older release");
+      trace.lines += missing_line(peer.id, "it is starting, or has another path or cluster_scope");
     if (!peer.serves() || now < due->second) continue;
     due->second = now + lease_time / 3;
     send(peer.id, wire::write_message(trace_message(filter)));

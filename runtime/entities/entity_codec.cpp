@@ -47,8 +47,7 @@ void fields(Io& io, leave_notice& message) {
 
 template <class Io>
 void fields(Io& io, entity_call& message) {
-  io(message.number, message.term, message.key, message.request);
-  wire::later_fields(io, message.callers);
+  io(message.number, message.term, message.key, message.request, message.callers);
 }
 
 template <class Io>

@@ -4,7 +4,6 @@
 
 namespace gossamer::entities {
 
-// Release 0.3 ignores what follows the list, so the newer fields come there.
 bytes write_entities(const std::vector<moved_entity>& entities) {
   wire::field_writer writer;
   writer(entities.size());
@@ -22,14 +21,11 @@ std::optional<std::vector<moved_entity>> read_entities(std::string_view part) {
   std::size_t count = 0;
   for (reader(count); entities.size() < count && !reader.failed();) {
     moved_entity& entity = entities.emplace_back();
-    reader(entity.key, entity.copy.fence, entity.copy.unsaved_calls, entity.json,
-           entity.attachments);
-    entity.copy.created_in = entity.copy.fence;
+    bool is_unsaved = false;  // The number of unsaved calls follows the list.
+    reader(entity.key, entity.copy.fence, is_unsaved, entity.json, entity.attachments);
   }
-  if (!reader.is_at_end()) {
-    for (auto& entity : entities) reader(entity.copy.created_in, entity.copy.unsaved_calls);
-    for (auto& entity : entities) reader(entity.timers, entity.stamp);
-  }
+  for (auto& entity : entities) reader(entity.copy.created_in, entity.copy.unsaved_calls);
+  for (auto& entity : entities) reader(entity.timers, entity.stamp);
   if (reader.failed()) return std::nullopt;
   return entities;
 }

@@ -23,7 +23,7 @@ struct moved_entity {
 };
 
 [[nodiscard]] bytes write_entities(const std::vector<moved_entity>& entities);
-/// Decodes entities, also those of release 0.3. Returns nothing if the input is malformed.
+/// Decodes entities. Returns nothing if the input is malformed.
 [[nodiscard]] std::optional<std::vector<moved_entity>> read_entities(std::string_view part);
 
 }  // namespace gossamer::entities

@@ -33,14 +33,13 @@ template <class Io>
 void fields(Io& io, request& value) {
   io(value.op, value.room, value.new_entry, value.read_position.epoch, value.read_position.offset,
      value.count, value.from_time, value.asked_at, value.lane, value.number, value.term,
-     value.repeated_after);
-  wire::later_fields(io, value.began);
+     value.repeated_after, value.began);
 }
 
 template <class Io>
 void fields(Io& io, reply& value) {
-  io(value.status, value.slice, value.last, value.lag, value.number, value.shard);
-  wire::later_fields(io, value.slice.head.gap);
+  io(value.status, value.slice, value.last, value.lag, value.number, value.shard,
+     value.slice.head.gap);
 }
 
 template <class Io>
@@ -89,8 +88,7 @@ void fields(Io& io, progress& value) {
 
 template <class Io>
 void fields(Io& io, shared_limits& value) {
-  io(value.size, value.age, value.bytes_max, value.copies);
-  wire::later_fields(io, value.rules);
+  io(value.size, value.age, value.bytes_max, value.copies, value.rules);
 }
 
 std::size_t push::cost_bytes() const {
@@ -118,27 +116,21 @@ std::optional<message> decode(std::string_view input) {
 
 namespace {
 
-/// Calls `visit(steady, wall)` for each steady time in the data, with its wall time. Steady clocks
-/// differ between nodes, so these times are sent as ages.
+/// Calls `visit(time)` for each steady time in the data. Steady clocks differ between nodes, so
+/// these times are sent as ages.
 template <class Data, class Visit>
 void each_time(Data& data, const Visit& visit) {
-  visit(data.times.began_at, data.times.origin);
+  visit(data.times.began_at);
   for (auto& [room, log] : data.rooms) {
-    visit(log.head.born_at, log.head.born);
-    visit(log.head.written_at, log.head.time);
-    visit(log.head.forgotten_at, log.head.forgotten);
-    visit(log.head.dropped_at, log.head.dropped);
-    for (auto& log_entry : log.entries) visit(log_entry.called_at, log_entry.time);
+    visit(log.head.born_at);
+    visit(log.head.written_at);
+    visit(log.head.forgotten_at);
+    visit(log.head.dropped_at);
+    for (auto& log_entry : log.entries) visit(log_entry.called_at);
   }
 }
 
 void read_ages(wire::field_reader& reader, shard_data& data, const local_clocks& clocks) {
-  if (reader.is_at_end()) {
-    return each_time(data, [&clocks](time_point& steady, wall_time wall) {
-      if (wall != 0)
-        steady = clocks.now - bounded_microseconds(clocks.wall - std::min(clocks.wall, wall));
-    });
-  }
   std::uint64_t sender_clock = 0;
   reader(sender_clock, data.times.is_lost);
   for (auto& room_slice : data.rooms) reader(room_slice.log.head.gap);
@@ -146,7 +138,7 @@ void read_ages(wire::field_reader& reader, shard_data& data, const local_clocks&
                            ? clocks.to_local(time_point(bounded_microseconds(sender_clock)))
                            : time_point();
   if (sent_at == time_point()) sent_at = clocks.now;
-  each_time(data, [&](time_point& steady, wall_time) {
+  each_time(data, [&](time_point& steady) {
     std::uint64_t age = 0;
     reader(age);
     if (age != 0) steady = sent_at - bounded_microseconds(age - 1);
@@ -160,7 +152,7 @@ bytes encode(const shard_data& data, time_point now) {
   wire::field_writer writer;
   writer(data, now.time_since_epoch() / unit, data.times.is_lost);
   for (const auto& room_slice : data.rooms) writer(room_slice.log.head.gap);
-  each_time(data, [&](time_point steady, wall_time) {
+  each_time(data, [&](time_point steady) {
     writer(steady == no_time ? 0 : 1 + (now - std::min(now, steady)) / unit);
   });
   return bytes(writer.text);

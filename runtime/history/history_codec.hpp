@@ -82,7 +82,7 @@ struct request {
   std::uint64_t number = 0;
   std::uint64_t term = 0;
   std::uint64_t repeated_after = 0;  // Microseconds since the call, or 0 in the first attempt.
-  /// The time of the call, in microseconds of the caller's steady clock. Release 0.4 leaves it 0.
+  /// The time of the call, in microseconds of the caller's steady clock.
   std::uint64_t began = 0;
   // The caller sets the last two fields, and only for a store. They are never sent to a node.
   position replaces{};       // The entry that an append replaces. The offset 0 means none.
@@ -234,8 +234,7 @@ struct local_clocks {
 };
 
 [[nodiscard]] bytes encode(const shard_data& data, time_point now = {});
-/// Decodes the data, and converts its ages to times of this node's steady clock. Release 0.4 sends
-/// no ages, so they are derived from its wall times.
+/// Decodes the data, and converts its ages to times of this node's steady clock.
 [[nodiscard]] std::optional<shard_data> decode_shard_data(std::string_view input,
                                                           const local_clocks& clocks = {});
 

@@ -1,8 +1,7 @@
 // Describes a cluster's two lists of revocations: revoked users, and users whose tokens have lost a
 // room.
 //
-// Each list has its own service and file. So a node of release 0.4, which knows only the first
-// list, never takes the loss of a room for a ban.
+// Each list has its own service and file.
 //
 // Pure.
 #pragma once

@@ -12,8 +12,8 @@
 
 namespace gossamer::backend {
 
-/// These members travel between nodes by their names, as part of `client_state`. The lists that
-/// release 0.3 lacks are optional.
+/// These members travel between nodes by their names, as part of `client_state`. An optional member
+/// may be missing there.
 struct access_record {
   permissions allowed;
   std::optional<presented_tokens> tokens{};

@@ -68,15 +68,12 @@ class line_printer {
 };
 
 // In a rolling restart, the next node of this machine continues the trace.
-int follow_trace(node_request request, bool has_key, bool as_json, time_point until) {
+int follow_trace(node_request request, bool as_json, time_point until) {
   constexpr milliseconds poll_interval{100};
   constexpr seconds patience{10};
   line_printer printer(as_json);
   for (time_point gives_up_at{}; clock::now() < until; std::this_thread::sleep_for(poll_interval)) {
-    auto answer = ask(request);
-    // Release 0.5 ignores a key, and so asks for one of the filters that it knows.
-    if (answer && answer->status == 400 && has_key && !answer->body.contains("--key"))
-      answer = node_answer{409, "the node is of an older release, which has no --key\n"};
+    const auto answer = ask(request);
     const bool is_good = answer && answer->status == 200;
     if (!printer.print(is_good ? answer->body : "")) return 1;
     if (is_good) {
@@ -133,7 +130,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
     throw std::invalid_argument("give --key, --user, --room or --socket, with 1 to 1024 bytes");
   request.body = to_json(filter);
   return follow_trace(
-      request, filter.key.has_value(), as_json,
+      request, as_json,
       duration_ms == 0 ? time_point::max() : clock::now() + milliseconds(duration_ms));
 }
 

@@ -95,7 +95,7 @@ std::optional<std::string> program_check::problem(int wait_status) const {
     // The loader exits with 0 even if something is missing.
     const bool is_missing =
         !is_gossamer_ && (line.contains("not found") || line.contains("undefined symbol"));
-    if (!is_missing && (!has_failed || line.contains(check_variable))) continue;
+    if (!is_missing && !has_failed) continue;
     if (reasons.size() < 500)
       reasons += (reasons.empty() ? "" : "; ") + line.substr(line.starts_with('\t') ? 1 : 0);
   }

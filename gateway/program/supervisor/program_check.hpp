@@ -17,8 +17,7 @@
 
 namespace gossamer::supervisor {
 
-/// With this variable, `--print-config` also checks the files. It is no flag, because the program
-/// may be of an earlier release, which would refuse that.
+/// With this variable, `--print-config` also checks the files.
 inline constexpr const char* check_variable = "GOSSAMER_INTERNAL_CHECK";
 
 class program_check {

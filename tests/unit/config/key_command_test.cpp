@@ -141,14 +141,6 @@ TEST_F(KeyCommand, RefusesWhatCannotBeAKey) {
     EXPECT_THAT(run("key", {key}), FieldsAre(2, "", HasSubstr("1 to 256 characters")));
 }
 
-TEST_F(KeyCommand, RecognisesAnOlderNode) {
-  const unique_fd listener = listen_at("a.sock", /*flags=*/0);
-  std::jthread node = answer_once(listener, "HTTP/1.1 404 Not Found\r\n\r\n");
-  EXPECT_THAT(run("key", {"game"}), FieldsAre(1, "", HasSubstr("older release")));
-  node = answer_once(listener, "HTTP/1.1 400 Bad Request\r\n\r\ngive --user, --room or --socket");
-  EXPECT_THAT(run("trace", {"--key=game"}), FieldsAre(1, "", HasSubstr("older release")));
-}
-
 TEST_F(KeyCommand, PassesOverAFrozenWorkerAfterOneProbe) {
   const unique_fd frozen_worker = listen_at("a.sock");
   start_worker("b", "games");
@@ -191,10 +183,7 @@ TEST(TraceFilter, CarriesItsKeyToOtherNodes) {
             "game");
 }
 
-TEST(TraceFilter, IsReadWithoutAKeyFromAnOlderRelease) {
-  wire::field_writer message;
-  message(std::string("1"), std::string("ada"), std::string(), std::string(), false);
-  EXPECT_EQ(wire::read_fields<tracing::trace_filter>(message.text).value().user, "ada");
+TEST(TraceFilter, NeedsNoKeyInJson) {
   EXPECT_TRUE(from_json<tracing::trace_filter>(
                   R"({"id":"1","user":"ada","room":"","socket":"","shows_payloads":false})")
                   .value()

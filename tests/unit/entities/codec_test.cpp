@@ -21,7 +21,7 @@ golden<entity_message> golden_entity_messages() {
 }
 
 TEST(EntityCodec, WritesAndReadsTheGoldenBytesOfEachMessage) {
-  expect_golden(golden_entity_messages(), decode_entity_message, {"\007\005\006\003key\001r"s});
+  expect_golden(golden_entity_messages(), decode_entity_message);
 }
 
 TEST(EntityCodec, RefusesValuesBeyondTheirTypes) {

@@ -146,17 +146,14 @@ TEST_F(Sharding, LoadsAgainAfterAMergeAtOnceAndInTheNextTerm) {
   EXPECT_EQ(reloads, 2 * held);
 }
 
-TEST(MovedEntities, AreReadByAndFromTheEarlierRelease) {
-  wire::field_writer earlier;
-  earlier(1, std::string("key"), 9, true, std::string("{}"), 0);
+TEST(MovedEntities, KeepTheirBytesAndAreReadOnlyWhole) {
   const bytes part = write_entities({{"key", {9, 4, 300}, "{}", {}}});
 
-  EXPECT_TRUE(part.view().starts_with(earlier.text));
+  EXPECT_EQ(part.view(), std::string_view("\001\003key\011\001\002{}\000\004\254\002\000\000", 16));
   EXPECT_EQ(read_entities(part.view()).value().at(0).copy.created_in, 4U);
   EXPECT_EQ(read_entities(part.view()).value().at(0).copy.unsaved_calls, 300U);
-  EXPECT_EQ(read_entities(earlier.text).value().at(0).copy.created_in, 9U);
-  EXPECT_EQ(read_entities(earlier.text).value().at(0).copy.unsaved_calls, 1U);
-  EXPECT_FALSE(read_entities(part.view().substr(0, part.size() - 1)));
+  for (std::size_t size = 0; size < part.size(); ++size)
+    EXPECT_FALSE(read_entities(part.view().substr(0, size))) << size;
 }
 
 TEST_F(Sharding, RefusesCallsBeyondTheirNumberUntilOneEnds) {

@@ -109,10 +109,8 @@ TEST(ForwardCodec, KeepsAllThatTheSessionNeeds) {
   EXPECT_EQ(read->parameters.revision, 4);
   EXPECT_TRUE(read->parameters.base64 && read->parameters.jsonp && read->parameters.has_sid);
   EXPECT_TRUE(read->is_confirmed_later);
-  const auto of_older_node = request_with(parameters_of(r).view().substr(0, 8));
-  EXPECT_FALSE(of_older_node.value().is_confirmed_later);
-  EXPECT_FALSE(request_with("short"));
-  EXPECT_FALSE(request_with("\xff\xff\xff\xff\xff\xff\xff\xff"));
+  EXPECT_FALSE(request_with(parameters_of(r).view().substr(0, 8)));
+  EXPECT_FALSE(request_with(std::string(9, '\xff')));
 }
 
 TEST(ForwardCodec, KeepsTheFieldsOfAnUpgrade) {
