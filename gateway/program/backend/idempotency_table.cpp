@@ -30,19 +30,15 @@ request_identity identify(std::string_view key, std::string_view route, std::str
           word_of(sha256(std::string(route) + ' ' + std::string(body)), 0)};
 }
 
-claim_result idempotency_table::look_up(const request_identity& id, std::int64_t now) const {
-  const auto earlier = std::ranges::find_if(requests, with_key_of(id));
-  if (earlier == requests.end() || earlier->until <= now) return claim_result::granted;
-  if (earlier->id.content != id.content) return claim_result::key_reused;
-  return earlier->is_done ? claim_result::replayed : claim_result::in_progress;
-}
-
 claim_result idempotency_table::claim(const request_identity& id, std::size_t keys_max,
                                       std::int64_t now) {
   std::erase_if(requests,
                 [now](const remembered_request& request) { return request.until <= now; });
-  if (const claim_result earlier = look_up(id, now); earlier != claim_result::granted)
-    return earlier;
+  if (const auto earlier = std::ranges::find_if(requests, with_key_of(id));
+      earlier != requests.end()) {
+    if (earlier->id.content != id.content) return claim_result::key_reused;
+    return earlier->is_done ? claim_result::replayed : claim_result::in_progress;
+  }
   requests.push_back({id, now + claimed_ms, false});
   if (requests.size() > keys_max) {
     requests.erase(requests.begin(), requests.end() - static_cast<std::ptrdiff_t>(keys_max));

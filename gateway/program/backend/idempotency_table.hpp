@@ -45,7 +45,6 @@ struct idempotency_table {
   /// Each table holds its part of the newest 100,000 keys, and more in a large cluster.
   static constexpr std::size_t keys_min = 24;
   static constexpr std::size_t keys_per_node = 8;
-  static constexpr std::size_t tables_count_0_3 = 256;
   static constexpr std::int64_t remembered_ms = 300'000;
   /// A claim of a node that has crashed ends after this time.
   static constexpr std::int64_t claimed_ms = 10'000;
@@ -53,8 +52,6 @@ struct idempotency_table {
   [[nodiscard]] static std::string name_for(const request_identity& id) {
     return "t" + std::to_string(id.key_low % tables_count);
   }
-  /// Returns what `claim` would return, but changes nothing.
-  [[nodiscard]] claim_result look_up(const request_identity& id, std::int64_t now) const;
   /// Reserves the key if it is free, and forgets the oldest keys beyond `keys_max`.
   [[nodiscard]] claim_result claim(const request_identity& id, std::size_t keys_max,
                                    std::int64_t now);
