@@ -56,9 +56,8 @@ struct chat_app::visitor {
   std::int64_t version = 0;                              // of what the other nodes were told
   std::map<std::string, gossamer::pending_call> typing;  // room -> the call that ends it
   std::deque<steady_clock::time_point> messages;         // the last ones' times
-  std::int64_t said_at = 0;
-  std::deque<steady_clock::time_point> reads{};  // the same for `earlier`
-  std::optional<std::string> key_digest{};       // It proves who has written a message.
+  std::deque<steady_clock::time_point> reads{};          // the same for `earlier`
+  std::optional<std::string> key_digest{};               // It proves who has written a message.
   [[nodiscard]] std::string author() const { return key_digest.value_or(me.id); }
   BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version, key_digest), (), ())
 };
@@ -180,9 +179,7 @@ gossamer::task<chat_app::outcome<message_answer>> chat_app::say(socket who, args
 
   state.messages.push_back(now);
   end_typing(who, *room);
-  // The time is part of a message's key, so it must differ even if the text does not.
-  state.said_at = std::max(state.said_at + 1, wall_clock());
-  auto saying = messages_.say(who, {0, *room, state.me, *clean, state.said_at}, state.author());
+  auto saying = messages_.say(who, {0, *room, state.me, *clean, wall_clock()}, state.author());
   const auto said = co_await saying;
   if (!said) co_return said.error();
   co_return message_answer{true, *said};
@@ -338,7 +335,7 @@ void chat_app::listen_to_nodes() {
   people_.on_change([this](const gossamer::presence_change& change) { repair(change); });
   io_.cluster().on_member([this](const gossamer::member& other) {
     if (other.state <= gossamer::member_state::suspect) return;
-    const auto gone = hall_.with([&](hall& all) { return all.forget_node(other.name, other.id); });
+    const auto gone = hall_.with([&](hall& all) { return all.forget_node(other.id); });
     for (const auto& one : gone) tell_clients(one, {});
   });
 }
@@ -346,9 +343,8 @@ void chat_app::listen_to_nodes() {
 void chat_app::tell_nodes(const socket& who, visitor& now) {
   const std::vector<std::string> rooms(now.rooms.begin(), now.rooms.end());
   const auto self = io_.cluster().self();
-  const auto told = hall_.with([&](hall& all) {
-    return all.record({self.name, now.me, rooms, now.version, self.id});
-  });
+  const auto told = hall_.with(
+      [&](hall& all) { return all.record({self.name, now.me, rooms, now.version, self.id}); });
   now.version = told.version;
   io_.server_side_emit("person", told);
   // To presence, each socket is a user. It notices the disconnect by itself.

@@ -105,11 +105,11 @@ std::optional<presence> hall::lose(const std::string& id) {
   return std::move(elsewhere_.extract(known).mapped());
 }
 
-std::vector<presence> hall::forget_node(const std::string& name, const std::string& id) {
+std::vector<presence> hall::forget_node(const std::string& id) {
   std::vector<presence> gone;
   for (const auto& [person_id, one] : elsewhere_) {
-    const bool was_there = one.node_id ? *one.node_id == id : one.node == name;
-    if (was_there && !one.who.name.empty() && !confirmed_.contains(person_id)) gone.push_back(one);
+    if (one.node_id == id && !one.who.name.empty() && !confirmed_.contains(person_id))
+      gone.push_back(one);
   }
   for (const auto& one : gone) {  // a node that returns tells them again
     remove(one);

@@ -46,7 +46,7 @@ class hall {
   /// Presence lists the person no more. Returns it unless its node has said so.
   std::optional<presence> lose(const std::string& id);
   /// The node has gone. Removes and returns those of its people that are not confirmed.
-  std::vector<presence> forget_node(const std::string& name, const std::string& id);
+  std::vector<presence> forget_node(const std::string& id);
 
   /// Without the history.
   [[nodiscard]] join_answer about(const std::string& room) const;

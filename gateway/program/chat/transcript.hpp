@@ -1,11 +1,6 @@
 // Stores and delivers the messages of the demo chat's rooms, in a gossamer::history. A message's id
 // is the number of its entry.
 //
-// Nodes of releases up to 0.3 (older nodes) have no history. So a message also goes out as a plain
-// broadcast, for their clients and for sessions that have moved here from them. A message that is
-// sent on an older node reaches all clients by that node's broadcast, and is copied into the
-// history.
-//
 // With a store, an entry also has the digest of its author's key, which no client gets. A changed
 // message is a new entry that replaces the old entry.
 //
@@ -15,7 +10,6 @@
 #include "words.hpp"
 #include <gossamer/history.hpp>
 #include <string>
-#include <vector>
 
 namespace chat {
 
@@ -43,9 +37,6 @@ class transcript {
   void forget(const std::string& room) const;
 
  private:
-  void copy_past(const gossamer::broadcast_answers& answers) const;
-  void copy_from_older_node(const message& post) const;
-
   gossamer::server& io_;
   const gossamer::history past_;
 };

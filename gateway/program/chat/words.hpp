@@ -68,8 +68,8 @@ struct presence {
   person who;
   std::vector<std::string> rooms;
   std::int64_t version = 0;  // grows with each change of this person
-  // `member::id` of that node: a later start may have the same name. Older nodes send none.
-  std::optional<std::string> node_id{};
+  // `member::id` of that node: a later start may have the same name.
+  std::string node_id{};
 };
 BOOST_DESCRIBE_STRUCT(presence, (), (node, who, rooms, version, node_id))
 

@@ -95,14 +95,14 @@ TEST(ChatHall, KnowsThePeopleOfOtherNodes) {
   hall b;
   ASSERT_TRUE(a.join(ada, "tea"));
   const auto first = a.record({"a", ada, {}});
-  const auto second = a.record({"a", ada, {"tea"}});
+  const auto second = a.record({"a", ada, {"tea"}, 0, "1"});
   EXPECT_TRUE(b.place(second));
   EXPECT_FALSE(b.place(first)) << "it is late";
   EXPECT_THAT(names(b.rooms()), testing::ElementsAre("tea:1", "lobby:0"));
   EXPECT_FALSE(b.rename({"7", "ada"}, "", {}));
 
   ASSERT_TRUE(b.join(grace, "tea"));
-  b.forget_node("a", "1");
+  b.forget_node("1");
   EXPECT_EQ(b.about("tea").people.size(), 1U);
   EXPECT_TRUE(b.rename({"7", "ada"}, "", {}));
   b.forget_name({"7", "ada"});
@@ -117,10 +117,10 @@ TEST(ChatHall, KnowsThePeopleOfOtherNodes) {
 TEST(ChatHall, LeavesConfirmedPeopleToPresence) {
   hall a;
   hall b;
-  const auto told = a.record({"a", ada, {"tea"}});
+  const auto told = a.record({"a", ada, {"tea"}, 0, "1"});
   b.place(told);
   b.confirm(ada.id);
-  EXPECT_TRUE(b.forget_node("a", "1").empty());
+  EXPECT_TRUE(b.forget_node("1").empty());
   EXPECT_EQ(b.lose(ada.id).value().rooms, told.rooms);
   EXPECT_TRUE(b.about("tea").people.empty());
   EXPECT_TRUE(b.place(told)) << "its node is back";
@@ -140,10 +140,8 @@ TEST(ChatHall, ForgetsOnlyThePeopleOfTheStartThatHasEnded) {
   hall a;
   hall b;
   b.place(a.record({.node = "a", .who = ada, .rooms = {"tea"}, .node_id = "2"}));
-  EXPECT_TRUE(b.forget_node("a", "1").empty());
-  EXPECT_EQ(b.forget_node("a", "2").size(), 1U);
-  b.place(a.record({"a", ada, {"tea"}}));  // as an older node tells it
-  EXPECT_EQ(b.forget_node("a", "4").size(), 1U);
+  EXPECT_TRUE(b.forget_node("1").empty());
+  EXPECT_EQ(b.forget_node("2").size(), 1U);
 }
 
 }  // namespace
