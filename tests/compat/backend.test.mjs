@@ -6,13 +6,14 @@ import fs from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { now, scene, sign, variables } from '../backend/lib.mjs';
+import { freePorts } from '../clients/lib/ports.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
-import { get } from '../lib/launcher.mjs';
+import { Process, get } from '../lib/launcher.mjs';
 import { conversations, metricsOf } from './release.mjs';
 import { request } from './requests.mjs';
 
 /** The folders of the releases that have written the stored files. */
-const [keysFolder, usersFolder, roomsFolder] = ['be50522', '355c749', '2d59a98'];
+const [keysFolder, usersFolder, roomsFolder, stateFolder] = ['be50522', '355c749', '2d59a98', '0.9'];
 const pathOf = (name, folder = keysFolder) => fileURLToPath(new URL(`${folder}/${name}`, import.meta.url));
 const read = (name, folder) => fs.readFileSync(pathOf(name, folder), 'utf8');
 const linesOf = (name) => read(name).trim().split('\n').map((line) => line.trim());
@@ -185,17 +186,20 @@ scene('the file of revoked users opens whole, and a later save keeps its entries
   }
 });
 
+/** Connects with a token that names the room. Returns whether the socket is in that room. */
+async function tokenGivesRoom(stage, node, [sub, room], iat) {
+  const socket = stage.open(node, { token: await tokenOf({ sub, iat, rooms: [room] }) });
+  await until(() => socket.connected || socket.refusal, `the admission of ${sub}`);
+  assert.ifError(socket.refusal);
+  return (await request(node, 'sockets', { to: [socket.id] }, bearer())).json.sockets[0].rooms.includes(room);
+}
+
 scene('the file of barred rooms opens whole, and a later save keeps its entries', async (stage) => {
   const { at, barred, allowed } = JSON.parse(read('room-revocations.json', roomsFolder));
   stage.file('room-revocations', fs.readFileSync(pathOf('room-revocations', roomsFolder)));
   for (const [added, folder] of ['GOSSAMER_CLUSTER_STATE_DIR', 'STATE_DIRECTORY'].entries()) {
     const node = await stage.node({ ...variables({ ...keyFiles, cluster_join: '' }), [folder]: stage.folder });
-    async function givesRoom([sub, room], iat) {
-      const socket = stage.open(node, { token: await tokenOf({ sub, iat, rooms: [room] }) });
-      await until(() => socket.connected || socket.refusal, `the admission of ${sub}`);
-      assert.ifError(socket.refusal);
-      return (await request(node, 'sockets', { to: [socket.id] }, bearer())).json.sockets[0].rooms.includes(room);
-    }
+    const givesRoom = (pair, iat) => tokenGivesRoom(stage, node, pair, iat);
     for (const pair of barred) {
       const got = [await givesRoom(pair), await givesRoom(pair, at), await givesRoom(pair, at + 1)];
       assert.deepEqual(got, [false, false, true], String(pair));
@@ -206,6 +210,52 @@ scene('the file of barred rooms opens whole, and a later save keeps its entries'
     assertHas(await request(node, 'leave', bar, bearer()), { status: 200 }, 'leave');
     await node.stop();
   }
+});
+
+// A mark depends on the path of the configuration. In the sample, that path begins with /proc/self/cwd, so it is the same in any folder.
+const state = JSON.parse(read('state.json', stateFolder));
+
+/** Copies the sample to where a node without `cluster_state_dir` looks, with these marks. Starts a node that has found it. */
+async function startWithState(stage, marks, changes = {}) {
+  const home = fs.mkdtempSync(`${stage.folder}/home`);
+  const root = `${home}/.local/state/gossamer/backends`;
+  const folder = `${root}/${state.folder}`;
+  for (const path of [folder, `${root}/marks`]) fs.mkdirSync(path, { recursive: true });
+  for (const name of ['revocations', 'room-revocations']) fs.copyFileSync(pathOf(name, stateFolder), `${folder}/${name}`);
+  for (const mark of marks) fs.symlinkSync(`../${state.folder}`, `${root}/marks/${mark}`);
+  stage.file('app.toml', '');
+  const env = { ...variables({ ...keyFiles, ops_listen: '' }), ...state.variables, HOME: home, XDG_STATE_HOME: '', ...changes };
+  const node = stage.own(new Process([stage.program], { cwd: stage.folder, env }));
+  await node.says('listening');
+  await node.says(`revocations dir=${folder}`);
+  return Object.assign(node, { folder });
+}
+
+/** Returns the days for which a saved list revokes the user. Two LEB128 times in microseconds follow the user's name. */
+function daysOf(user, file) {
+  const saved = fs.readFileSync(file);
+  const [calledAt, end] = saved.subarray(saved.indexOf(user) + user.length).toString('latin1').match(/[\x80-\xff]*[^\x80-\xff]/g)
+    .map((digits) => Buffer.from(digits, 'latin1').reduceRight((sum, digit) => sum * 128 + digit % 128, 0));
+  return (end - calledAt) / 86_400e6;
+}
+
+scene('each mark alone leads to the state folder', async (stage) => {
+  for (const mark of state.marks) await (await startWithState(stage, [mark])).stop();
+});
+
+scene('the lists in the state folder open whole, and a new revocation lasts for their token life', async (stage) => {
+  const port = await freePorts(1);
+  const node = await startWithState(stage, state.marks, { GOSSAMER_HOST: '127.0.0.1', GOSSAMER_PORT: port });
+  node.url = `http://127.0.0.1:${port}`;
+  const attempt = async (iat) => stage.attempt(node, { token: await tokenOf({ iat, sub: state.revoked }) });
+  assert.deepEqual([await attempt(state.at), await attempt(state.at + 1)], ['token_revoked', true]);
+  const givesRoom = (iat) => tokenGivesRoom(stage, node, state.barred, iat);
+  assert.deepEqual([await givesRoom(state.at), await givesRoom(state.at + 1)], [false, true]);
+  assertHas(await request(node, 'revoke', { user: 'another' }, bearer()), { status: 200 }, 'revoke');
+  assertHas(await request(node, 'leave', { to: ['user:another'], rooms: ['doc:9'] }, bearer()), { status: 200 }, 'leave');
+  await node.stop();
+  assert.equal(daysOf('another', `${node.folder}/revocations`), state.token_life_days);
+  assert.equal(daysOf('doc:9', `${node.folder}/room-revocations`), state.token_life_days);
 });
 
 async function assertMetrics(node, metrics) {
