@@ -212,7 +212,7 @@ scene('the file of barred rooms opens whole, and a later save keeps its entries'
   }
 });
 
-// A mark depends on the path of the configuration. In the sample, that path begins with /proc/self/cwd, so it is the same in any folder.
+// A mark depends on the path of the configuration. The sample has /proc/self/cwd/app.toml, which fits any folder.
 const state = JSON.parse(read('state.json', stateFolder));
 
 /** Copies the sample to where a node without `cluster_state_dir` looks, with these marks. Starts a node that has found it. */
