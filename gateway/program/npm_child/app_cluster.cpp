@@ -88,19 +88,10 @@ void app_cluster::note_refusal(const error_code& error) const {
 
 // -- large events ---------------------------------------------------------------------------------
 
-// A node of release 0.5 would lose the parts silently. While such a node is a member, events are
-// sent whole, so that an event that is too large is at least reported as a gap.
-bool app_cluster::do_peers_take_parts() const {
-  return !is_alone() && std::ranges::none_of(io_.cluster().members(), [](const member& peer) {
-    const bool is_alive = peer.state == member_state::up || peer.state == member_state::suspect;
-    return is_alive && peer.version.starts_with("0.5.");
-  });
-}
-
 bool app_cluster::needs_parts(const text_list& frames) const {
   std::size_t size_bytes = 0;
   for (const std::string_view frame : frames) size_bytes += frame.size();
-  return size_bytes > whole_bytes_max && do_peers_take_parts();
+  return size_bytes > whole_bytes_max && !is_alone();
 }
 
 void app_cluster::begin_event(const text_list& frames, std::function<void(std::uint64_t)> send) {
@@ -144,8 +135,7 @@ void app_cluster::receive_part(const args& message) {
 void app_cluster::execute(from_app::broadcast& message) {
   const std::size_t room_count =
       std::max(message.selection.rooms.size(), message.selection.except.size());
-  if (room_count > cluster::bounds::rooms_max && !message.selection.is_local &&
-      do_peers_take_parts())
+  if (room_count > cluster::bounds::rooms_max && !message.selection.is_local && !is_alone())
     return broadcast_as_local(std::move(message));
   if (message.selection.is_local || !needs_parts(message.packet.frames))
     return broadcast(message, /*key=*/0);

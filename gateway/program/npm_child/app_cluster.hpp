@@ -42,7 +42,6 @@ class app_cluster {
   [[nodiscard]] bool is_alone() const {
     return server_.nodes == nullptr || server_.nodes->is_alone();
   }
-  [[nodiscard]] bool do_peers_take_parts() const;
   [[nodiscard]] bool needs_parts(const text_list& frames) const;
   /// Prepares to send the frames in parts. `finish_event` sends the parts, and then calls `send`
   /// with the key that identifies them.

@@ -73,8 +73,7 @@ struct passed_upgrade {
   std::string_view address{};
   /// The HTTP request. If it is empty, the child reads it from the descriptor.
   std::string_view request{};
-  /// The Socket.IO server that has accepted the WebSocket. Empty if the sender runs release 0.5.
-  std::string_view server{};
+  std::string_view server{};      // The Socket.IO server that has accepted the WebSocket.
   std::string_view session_id{};  // The id of the existing session that the WebSocket joins.
   std::uint64_t pipe = 0;  // The number of the pipe if the descriptor is a socket pair's, or 0.
   /// If this is set, the descriptor is no WebSocket, but another child's; see worker_channel.hpp.
@@ -82,10 +81,8 @@ struct passed_upgrade {
   /// If this is set, the descriptor is no WebSocket, but a link for pipes; see pipe_links.hpp.
   bool is_pipe_link = false;
   friend void fields(auto& io, passed_upgrade& self) {
-    io(self.session, self.address, self.request);
-    wire::later_fields(io, self.server, self.session_id);
-    wire::later_fields(io, self.pipe, self.socket_offer);
-    wire::later_fields(io, self.is_pipe_link);
+    io(self.session, self.address, self.request, self.server, self.session_id, self.pipe,
+       self.socket_offer, self.is_pipe_link);
   }
 };
 

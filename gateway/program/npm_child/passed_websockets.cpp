@@ -15,7 +15,7 @@ namespace gossamer::npm_child {
 namespace {
 
 ino_t inode_of(int fd) {
-  struct stat status {};
+  struct stat status{};
   return ::fstat(fd, &status) == 0 ? status.st_ino : 0;
 }
 
@@ -37,7 +37,7 @@ void passed_websockets::adopt(source_number source, const passed_upgrade& upgrad
           "a WebSocket is refused, because this process has too many open files");
     return;
   }
-  if (!upgrade.server.empty() && upgrade.server != server_name_) {
+  if (upgrade.server != server_name_) {
     const auto refusal = transport::raw_refusal(
         engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade));
     (void)::send(fd.get(), refusal.wire().data(), refusal.size_bytes(),

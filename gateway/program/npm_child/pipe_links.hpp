@@ -3,7 +3,7 @@
 //
 // Without sticky sessions, most clients upgrade at another worker than that of their session. If
 // TLS ends in that worker, it passes a link before its first pipe, on the same connection. This
-// child answers with `pipe_link_ready`, which a child of release 0.5 does not send.
+// child answers with `pipe_link_ready`.
 //
 // Runs on: the child's only lane.
 // Errors: a malformed message ends only its link.

@@ -94,7 +94,7 @@ bool is_missing(const fs::path& path) {
 void make_private_folder(const fs::path& path) {
   fs::create_directories(path.parent_path());
   (void)::mkdir(path.c_str(), S_IRWXU);
-  struct stat status {};
+  struct stat status{};
   if (::lstat(path.c_str(), &status) != 0 || !S_ISDIR(status.st_mode) ||
       status.st_uid != ::geteuid() || (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
     throw std::runtime_error(path.string() + " is not private to this user");
@@ -164,9 +164,8 @@ void worker_group::read_members() {
     if (!content) continue;  // The member has just withdrawn.
     const std::string& text = *content;
     const std::string peer_application = text.substr(text.find(' ') + 1);
-    // A process that only emits takes the workers' name, because release 0.5 refuses any other.
-    if (application_ == any_application) application_ = peer_application;
-    if (peer_application != application_ && peer_application != any_application) {
+    if (peer_application != application_ && peer_application != any_application &&
+        application_ != any_application) {
       throw std::runtime_error(
           fmt::format("the applications '{}' and '{}' have the same GOSSAMER_CLUSTER_LISTEN; give "
                       "each its own port and secret",

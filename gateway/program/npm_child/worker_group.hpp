@@ -48,7 +48,7 @@ class worker_group {
   [[nodiscard]] std::filesystem::path member_path() const;
 
   const std::filesystem::path folder_;
-  std::string application_;
+  const std::string application_;
   const std::string description_;
   std::string address_;
   std::string secret_;  // The group's own secret. Empty if the operator has configured a secret.

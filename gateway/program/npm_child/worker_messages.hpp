@@ -101,7 +101,7 @@ struct socket_begins {
   friend void fields(auto& io, socket_begins& self) { io(self.number); }
 };
 
-/// A stopping worker sends this at once and then each second. Release 0.6 skips it.
+/// A stopping worker sends this at once and then each second.
 struct drain_report {
   std::uint64_t key_count = 0;
   std::uint64_t client_count = 0;
