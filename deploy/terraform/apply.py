@@ -10,8 +10,6 @@ Exit codes:
     1  The script has changed nothing, or has restored the previous release.
     2  The nodes or other resources need your attention. The last lines say what state they are in.
 """
-from __future__ import annotations
-
 import json
 import shutil
 import signal

@@ -3,8 +3,6 @@
 A release is a version of the group's launch template. It has the image, the instance type and the user data, which names the
 package and holds the configuration. AWS keeps these versions, so a rollback needs no local file and no variable's value.
 """
-from __future__ import annotations
-
 import base64
 import copy
 import gzip
@@ -207,10 +205,10 @@ class NodeGroup:
         settings = self.settings_of(previous)
         if not set(settings['TARGET_GROUP_ARNS'].split()) <= set(self.describe()['TargetGroupARNs']):
             raise Stopped('the previous release cannot boot, because the apply has replaced its balancer')
-        bucket, key, version = (settings.get(f'PACKAGE_{name}') for name in ('BUCKET', 'KEY', 'VERSION'))
+        bucket, key, version = (settings[f'PACKAGE_{name}'] for name in ('BUCKET', 'KEY', 'VERSION'))
         self.aws('s3api', 'head-object', Bucket=bucket, Key=key, **({'VersionId': version} if version else {}))
         names = {settings['SECRET_PARAMETER'], settings['REDIS_URL_PARAMETER'],
-                 *json.loads(settings.get('BACKEND_PARAMETERS', '{}')).values()} - {''}
+                 *json.loads(settings['BACKEND_PARAMETERS']).values()} - {''}
         found = self.aws('ssm', 'get-parameters', Names=sorted(names), WithDecryption=False)
         if gone := found.get('InvalidParameters'):
             raise Stopped(f'the previous release cannot boot, because SSM no longer has {", ".join(gone)}')

@@ -53,7 +53,7 @@ resource "terraform_data" "package_version" {
   }
 }
 
-# Up to release 0.8, each package had its own key. The last of those stays in the bucket.
+# A state from before release 0.8 has this object, which running instances may still boot from. It stays in the bucket.
 removed {
   from = aws_s3_object.package
 

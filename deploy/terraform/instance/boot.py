@@ -115,19 +115,12 @@ def install_package(aws: Aws) -> None:
     say(f'installed s3://{bucket}/{key}')
 
 
-def accepts_zone(command: list[str]) -> bool:
-    """The gossamer program before 0.5 refuses the variable. Other programs ignore unknown variables."""
-    programs = [word for word in (*command, 'gossamer') if Path(word).name == 'gossamer' and shutil.which(word)]
-    confined = ('unshare', '--net', '--setuid=65534', '--setgid=65534', 'timeout', '10')
-    return not programs or '--cluster-zone' in (tried(lambda: run(*confined, programs[0], '--help')) or '')
-
-
 def configure_node(aws: Aws, command: list[str], config: str, given: dict[str, str]) -> None:
     settings = aws.settings
     defaults: dict[str, str] = {}
     if settings['SERVE_CHAT'] == 'true':
         defaults |= {'GOSSAMER_WEB_DIR': '/usr/share/gossamer/web', 'GOSSAMER_CLIENT_DIR': '/usr/share/gossamer/client'}
-    if accepts_zone(command) and not re.search(r'(?m)^[^#\w]*cluster_zone\b', config):
+    if not re.search(r'(?m)^[^#\w]*cluster_zone\b', config):
         defaults['GOSSAMER_CLUSTER_ZONE'] = retried(lambda: metadata('placement/availability-zone'))
     fixed = {
         'GOSSAMER_PORT': settings['CLIENT_PORT'],
