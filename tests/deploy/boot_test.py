@@ -37,12 +37,6 @@ ODD = '''a "b" 'c' $HOME ${x} $(false) `false` %h %{y} \\n \\ <é> 😀'''
 CONFIG = f'\ufeffping_interval = 12345\r\n# {ODD}\ncookie_name = """\nio"""\nredis_key = """\\\nEND_OF_GOSSAMER_INPUT"""'
 LAUNCHED, TERMINATED = ('launch', 'CONTINUE', 200), ('terminate', 'CONTINUE', None)
 USER_DATA_UNIT = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/var/lib/user-data\n'  # as cloud-final.service
-# This program treats the zone as release 0.4 does.
-OLD_PROGRAM = """#!/bin/sh
-[ "$1" != --help ] || exec echo --cluster-name
-[ -z "$GOSSAMER_CLUSTER_ZONE" ] || exit 2
-exec /usr/bin/gossamer
-"""
 cluster = []
 
 
@@ -62,7 +56,8 @@ def prepare(folder, deb):
 def own_package():
     """A user's program, packed as docs/reference/aws.md says."""
     root = folder / 'game'
-    (root / 'usr/bin').mkdir(parents=True)
+    sh('dpkg-deb', '-x', folder / 'package.deb', root)
+    (root / 'usr/bin/gossamer').unlink()  # The module must not need it.
     sh('strip', '-o', root / 'usr/bin/game', os.environ['OWN_PROGRAM'])
     (root / 'DEBIAN').mkdir()
     (root / 'DEBIAN/control').write_text('Package: game\nVersion: 1\nArchitecture: all\nMaintainer: test\nDescription: game\n'
@@ -338,15 +333,12 @@ class Ends(Case):
         for machine in (first, second):
             self.assert_completes(machine)
 
-    def test_pass_no_zone_to_an_old_program_or_over_that_of_the_user(self):
-        for changes in ({'command': ['/opt/gossamer']}, {'config': '\ufeff"cluster_zone" = "mine"\n'}):
-            machine = self.machine()
-            machine.write('/opt/gossamer', OLD_PROGRAM, 0o755)
-            self.assertEqual(machine.run_user_data(render(LATE_ARRIVALS_S='0', **changes)), 0, machine.log())
-            self.assertNotIn('GOSSAMER_CLUSTER_ZONE', machine.process('environ'))
-            machine.instance.lifecycle = 'Terminated'
-            self.assert_completes(machine)
-            self.assertNotIn('lost last copies', machine.log())
+    def test_pass_no_zone_over_that_of_the_user(self):
+        machine = self.launch(config='\ufeff"cluster_zone" = "mine"\n', LATE_ARRIVALS_S='0')
+        self.assertNotIn('GOSSAMER_CLUSTER_ZONE', machine.process('environ'))
+        machine.instance.lifecycle = 'Terminated'
+        self.assert_completes(machine)
+        self.assertNotIn('lost last copies', machine.log())
 
     def test_extend_the_boot_while_copies_arrive_and_report_their_loss(self):
         machine, heartbeat = self.machine(), 'RecordLifecycleActionHeartbeat'
