@@ -1,7 +1,7 @@
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 project(gossamer VERSION 0.9.0 LANGUAGES CXX DESCRIPTION "A Socket.IO server and cluster on actors")
 
-set(CMAKE_CXX_STANDARD 23)  # The public headers ask only for C++20, in which released programs are written.
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are no modules, and a scanned file cannot join a unity build.
@@ -11,10 +11,17 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 option(GOSSAMER_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(GOSSAMER_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(GOSSAMER_BENCH "Build the benchmarks" OFF)
-option(GOSSAMER_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
+option(GOSSAMER_FUZZ "Build the libFuzzer targets (needs clang 22)" OFF)
 option(GOSSAMER_INSTALL "Make `cmake --install` install the library" ${PROJECT_IS_TOP_LEVEL})
 set(GOSSAMER_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
 set(GOSSAMER_TEST_FLAGS "" CACHE STRING "Further compiler flags for the tests and the examples alone, e.g. -Og")
+
+if(GOSSAMER_FUZZ)
+  include(cmake/gossamer_fuzz.cmake)
+elseif(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "gossamer needs GCC 16, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. "
+    "`deploy/toolchain.sh --install` installs it. A build folder keeps its first compiler, so delete ${CMAKE_BINARY_DIR} too.")
+endif()
 
 find_program(GOSSAMER_CCACHE ccache)
 if(GOSSAMER_CCACHE AND PROJECT_IS_TOP_LEVEL)
@@ -34,8 +41,8 @@ endif()
 # Position-independent code would otherwise keep g++ from inlining any function with external linkage.
 add_compile_options($<$<NOT:$<CONFIG:Debug>>:-fno-semantic-interposition>)
 # In C++23, the temporaries in the range of a for loop live as long as the loop. g++ 16.2 then never destroys them if that
-# expression throws. No source relies on the longer life, because g++ 12 lacks it.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 15)
+# expression throws. So no source may rely on the longer life.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-fno-range-for-ext-temps)
 endif()
 find_program(GOSSAMER_MOLD mold)
@@ -58,10 +65,6 @@ if(GOSSAMER_SANITIZE)
   endif()
 endif()
 
-if(GOSSAMER_FUZZ)
-  add_compile_options(-fsanitize=fuzzer-no-link)  # the fuzzer sees which branches an input reaches
-endif()
-
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-subobject-linkage)  # GCC takes the sources in a unity file for headers
   if(PROJECT_IS_TOP_LEVEL)
@@ -75,22 +78,15 @@ include(cmake/gossamer_dependencies.cmake)
 include(cmake/gossamer_library.cmake)
 include(cmake/gossamer_allocator.cmake)
 
-# A folder joins the build as soon as it has a CMakeLists.txt of its own.
 foreach(folder
     runtime/base runtime/membership runtime/directory runtime/cluster runtime/recovery runtime/presence runtime/revocation
     runtime/shards runtime/entities runtime/history runtime/affinity
     runtime/lanes runtime/net runtime/discovery runtime/links runtime/node runtime/redis
-    actors/ports actors/socketio actors/rooms actors
+    actors/socketio actors/rooms actors
     gateway/engineio gateway/websocket gateway/http gateway/transport gateway/routing gateway/redis gateway/ops gateway
     gateway/outbound gateway/tokens gateway/store gateway/testing gateway/program)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+  add_subdirectory(${folder})
 endforeach()
-# Releases up to 0.4 have these names.
-add_library(gossamer::handover ALIAS gossamer_recovery)
-add_library(gossamer::replication ALIAS gossamer_shards)
-add_library(gossamer::tracking ALIAS gossamer_presence)
 include(cmake/gossamer_units.cmake)
 include(cmake/gossamer_install.cmake)
 
@@ -98,7 +94,7 @@ include(cmake/gossamer_install.cmake)
 if(GOSSAMER_TEST_FLAGS)
   add_compile_options("SHELL:${GOSSAMER_TEST_FLAGS}")
 endif()
-if(GOSSAMER_EXAMPLES AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/examples/CMakeLists.txt)
+if(GOSSAMER_EXAMPLES)
   add_subdirectory(examples)
 endif()
 if(GOSSAMER_TESTS OR GOSSAMER_BENCH OR GOSSAMER_FUZZ)

@@ -1,5 +1,5 @@
 # Every library gossamer links, found in one place: by its own build and by find_package(gossamer).
-# docs/building.md says why each of them.
+# docs/reference/dependencies.md says why each of them.
 #
 # If one is missing, our own build ends. Programs decide themselves: gossamer is then not found, with the reason.
 
@@ -35,7 +35,7 @@ if(NOT "$ENV{XDG_DATA_HOME}" STREQUAL "")
 endif()
 
 gossamer_needs(Threads)
-gossamer_needs(Boost 1.81 CONFIG COMPONENTS json PATHS "${gossamer_user_folder}/usr")  # newer CMake has no module for it
+gossamer_needs(Boost 1.81 CONFIG COMPONENTS json PATHS "${gossamer_user_folder}/usr")
 gossamer_needs(CAF 0.17...<0.18)
 gossamer_needs(fmt)
 gossamer_needs(OpenSSL)

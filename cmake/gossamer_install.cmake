@@ -38,7 +38,7 @@ function(gossamer_installed name)
   set(public ${gossamer_public_folders} gateway/testing/include)
   list(TRANSFORM public PREPEND ${PROJECT_SOURCE_DIR}/)
   target_include_directories(${target} INTERFACE "$<BUILD_INTERFACE:${public}>" $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-  target_compile_features(${target} INTERFACE cxx_std_20)
+  target_compile_features(${target} INTERFACE cxx_std_23)
   # What public headers include. A program that links a shared library needs nothing else.
   set(in_headers Threads::Threads Boost::headers Boost::json fmt::fmt caf::core caf::io)
   foreach(one IN LISTS others)
@@ -73,6 +73,7 @@ install(FILES ${PROJECT_BINARY_DIR}/gossamer-config.cmake
   ${PROJECT_BINARY_DIR}/gossamer-config-version.cmake
   ${CMAKE_CURRENT_LIST_DIR}/gossamer_dependencies.cmake ${CMAKE_CURRENT_LIST_DIR}/FindCAF.cmake
   DESTINATION ${package} COMPONENT dev)
+install(DIRECTORY ${CMAKE_CURRENT_LIST_DIR}/caf_patch DESTINATION ${package} COMPONENT dev)
 
 # For builds without CMake.
 file(RELATIVE_PATH to_prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)

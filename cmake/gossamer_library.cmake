@@ -11,7 +11,7 @@ function(gossamer_library name)
   set(public ${gossamer_public_folders})
   list(TRANSFORM public PREPEND ${PROJECT_SOURCE_DIR}/)
   target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR} ${public})
-  target_compile_features(${name} PUBLIC cxx_std_20)
+  target_compile_features(${name} PUBLIC cxx_std_23)
   target_compile_options(${name} PRIVATE -Wall -Wextra -Wpedantic -Wshadow=local -Wnon-virtual-dtor)
   target_compile_definitions(${name} PRIVATE BOOST_ASIO_NO_DEPRECATED)
 

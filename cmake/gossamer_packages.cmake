@@ -14,10 +14,14 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME gossamer)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
+# The program's package brings the compiler's runtime libraries, which are newer than Debian's.
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/bundle_runtime.cmake)
+set(CPACK_GOSSAMER_COMPILER ${CMAKE_CXX_COMPILER})
+set(CPACK_GOSSAMER_COMPILER_VERSION ${CMAKE_CXX_COMPILER_VERSION})
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "procps, ca-certificates")  # /bin/kill for `systemctl reload`; https hooks
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME gossamer-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-# What its headers and its archive need. The names of Boost's packages have its version.
+# What its headers and its archive need, except GCC 16, which Debian lacks. The names of Boost's packages have its version.
 set(boost ${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR})
 string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
   "libboost${boost}-dev" "libboost-json${boost}-dev" libcaf-dev libfmt-dev libssl-dev zlib1g-dev

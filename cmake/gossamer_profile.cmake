@@ -1,11 +1,11 @@
-# Profile-guided and link-time optimisation of the program, with g++. deploy/optimize.sh builds both steps in one folder, because
+# Profile-guided and link-time optimisation of the program. deploy/optimize.sh builds both steps in one folder, because
 # the compiler looks for each profile beside its object file.
 set(GOSSAMER_PROFILE "" CACHE STRING "generate: the program records a profile; use: it is optimised with that profile")
 if(NOT GOSSAMER_PROFILE)
   return()
 endif()
-if(NOT GOSSAMER_PROFILE MATCHES "^(generate|use)$" OR NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  message(FATAL_ERROR "GOSSAMER_PROFILE is generate or use, and needs g++; got '${GOSSAMER_PROFILE}' and ${CMAKE_CXX_COMPILER_ID}")
+if(NOT GOSSAMER_PROFILE MATCHES "^(generate|use)$")
+  message(FATAL_ERROR "GOSSAMER_PROFILE is generate or use; got '${GOSSAMER_PROFILE}'")
 endif()
 
 set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)

@@ -7,11 +7,27 @@
 ARG BASE=debian:bookworm-slim
 # The stage that supplies the package: compiled or prebuilt. The other one does not run.
 ARG PACKAGE=compiled
+# Its program installs the compiler and the other tools, which are newer than Debian's.
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2.9.0
+
+FROM ${MICROMAMBA} AS micromamba
 
 FROM ${BASE} AS compiled
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY --from=micromamba /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 WORKDIR /src
+COPY deploy/toolchain.sh deploy/
+RUN deploy/toolchain.sh --install /opt/toolchain
+ENV PATH=/opt/toolchain/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 COPY . .
 RUN package=$(deploy/package.sh) && mkdir /package && cp "$package" /package/
+
+# For a system that cannot run deploy/package.sh: --target files --output build/package
+FROM compiled AS packed
+RUN deploy/package.sh --npm && mkdir /files && cp build/package/*.deb build/package/*.tgz build/package/*.tar.gz* /files/
+
+FROM scratch AS files
+COPY --from=packed /files /
 
 FROM scratch AS prebuilt
 COPY build/package/gossamer_*.deb /package/
@@ -38,6 +54,8 @@ RUN --mount=type=bind,from=package,source=/package,target=/package \
  && printf '%s\n' 'host = "::"' 'web_dir = "/usr/share/gossamer/web"' 'client_dir = "/usr/share/gossamer/client"' \
       > /etc/gossamer/gossamer.toml
 ENV GOSSAMER_CONFIG=/etc/gossamer/gossamer.toml
+# A program of your own in this image needs the libstdc++ of gossamer's package.
+ENV LD_LIBRARY_PATH=/usr/lib/gossamer
 
 # For revoked users, unless cluster_state_dir is set. A new volume takes the owner of this folder.
 ENV STATE_DIRECTORY=/var/lib/gossamer

@@ -6,13 +6,14 @@
 #   deploy/install-deps.sh --package   also what deploy/package.sh needs
 #   deploy/install-deps.sh --site      only what deploy/build-site.sh needs
 #   deploy/install-deps.sh --check     installs nothing; exit code 1 if a required package is missing
-#   deploy/install-deps.sh --libraries installs nothing; prints the packages of the libraries, for a cross build
+#   deploy/install-deps.sh --libraries installs nothing; prints the packages of the libraries, with Boost's default version
 #
+# It first stops if a tool of deploy/toolchain.sh is missing, because the distributions lack those versions.
 # Says what it installs, and does nothing when all is there. Removes no package and starts no service.
 # Needs root or sudo only if a required package is missing.
 set -euo pipefail
 
-usage() { sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+usage() { sed -n '2,13s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 say() { echo "install-deps: $*"; }
 die() {
   echo "install-deps: $*" >&2
@@ -37,18 +38,23 @@ done
 [[ $(uname -s) == Linux ]] || die "gossamer runs only on Linux. On macOS or Windows, use the container (docs/containers.md):
   docker build -f deploy/Dockerfile -t gossamer . && docker run --rm -p 3000:3000 gossamer"
 
+tools=(gcc cmake node)
+[[ $with_tests == no ]] || tools+=(python)
+[[ $only_site == no ]] || tools=(python)
+[[ $action == libraries ]] || "$(dirname "${BASH_SOURCE[0]}")/toolchain.sh" --check "${tools[@]}"
+
 root=${GOSSAMER_SYSTEM_ROOT:-}  # Tests set this to a folder with their own /etc and /usr.
 unpacked=${XDG_DATA_HOME:-${HOME:-}/.local/share}/gossamer  # cmake/gossamer_dependencies.cmake looks here too.
 
 list_needs() {
   say "knows no package names for $system, so it installs nothing. CMake will say if one of these is missing:"
-  echo "  tools       g++ 12, CMake 3.25, pkg-config, and Ninja or make; later versions work too
+  echo "  tools       binutils, the headers of the C library, pkg-config, and Ninja or make
   libraries   with their headers: Boost 1.81 with Boost.JSON, OpenSSL 3, libcurl 7.87, c-ares 1.18, zlib, brotli, fmt,
               hiredis, prometheus-cpp, cereal 1.3, msgpack-cxx 4.1, CLI11, toml++, libpq and SQLite; later versions work too
   CAF 0.17    and no later one. If there is no package of it, deploy/build-caf.sh builds it without root
-  optional    jemalloc, ccache, mold, and Node.js 18 with npm for the chat page and the Admin UI"
-  [[ $with_package == no ]] || echo "  packages    Ninja, npm, dpkg-dev, file and patchelf, on a system that uses dpkg"
-  [[ $with_tests == no ]] || echo "  tests       Ninja, npm, GoogleTest, Python 3, Redis, PostgreSQL, Chromium, and the other tools in docs/building.md"
+  optional    jemalloc, ccache and mold"
+  [[ $with_package == no ]] || echo "  packages    Ninja, dpkg-dev, file and patchelf, on a system that uses dpkg"
+  [[ $with_tests == no ]] || echo "  tests       Ninja, GoogleTest, clang 22, Redis, PostgreSQL, Chromium, and the other tools in docs/building.md"
   say "the relocatable archive (docs/building.md) and the container (docs/containers.md) need none of these"
 }
 
@@ -58,13 +64,12 @@ if [[ -r $root/etc/os-release ]]; then
   system=$(. "$root/etc/os-release" && echo "${ID:-linux}${VERSION_ID:+ $VERSION_ID}") || system=linux
 fi
 case $system in
-  "debian 12") boost=1.81 clang=14 chromium=chromium postgres=15 icu=72 t64= ;;
-  "debian 13") boost=1.83 clang=19 chromium=chromium postgres=17 icu=76 t64=t64 ;;
-  "ubuntu 24.04") boost=1.83 clang=14 chromium='' postgres=16 icu=74 t64=t64 ;;
+  "debian 12") boost=1.81 chromium=chromium postgres=15 icu=72 t64= ;;
+  "debian 13") boost=1.83 chromium=chromium postgres=17 icu=76 t64=t64 ;;
+  "ubuntu 24.04") boost=1.83 chromium='' postgres=16 icu=74 t64=t64 ;;
   *)
     [[ $action != libraries ]] || die "knows no package names for $system"
-    [[ $only_site == no ]] || die "knows no package names for $system; the site needs Python 3.11 or later, with pip"
-    list_needs
+    [[ $only_site == yes ]] || list_needs
     exit 0
     ;;
 esac
@@ -74,11 +79,11 @@ libraries=(
   libcaf-dev libcereal-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
   libfmt-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libcurl4-openssl-dev libpq-dev libsqlite3-dev
 )
-[[ $system == "debian 12" ]] || libraries+=(libmsgpack-cxx-dev)
 if [[ $action == libraries ]]; then
-  echo "${boost_packages[*]} ${libraries[*]} libjemalloc-dev"
+  echo "libboost-dev libboost-json-dev libmsgpack-cxx-dev ${libraries[*]} libjemalloc-dev"
   exit 0
 fi
+[[ $system == "debian 12" ]] || libraries+=(libmsgpack-cxx-dev)
 
 installed=$(dpkg-query -W -f '${db:Status-Abbrev}${Package}\n' | sed -n 's/^[ih]i //p')
 is_installed() { [[ $'\n'$installed$'\n' == *$'\n'"$1"$'\n'* ]]; }
@@ -91,7 +96,7 @@ to_unpack=()
 need() { for package; do is_installed "$package" || required+=("$package"); done; }
 want() { for package; do is_installed "$package" || optional+=("$package"); done; }
 
-need g++ cmake "${libraries[@]}"
+need binutils libc6-dev "${libraries[@]}"
 has pkg-config || need pkg-config
 want ccache mold ca-certificates
 if [[ $with_package == yes ]]; then need libjemalloc-dev; else want libjemalloc-dev; fi
@@ -104,17 +109,16 @@ if [[ $with_package == yes ]]; then need patchelf; elif [[ $with_tests == yes ]]
 if ! has ninja; then
   if has make; then "$need_or_want" ninja-build; else need ninja-build; fi
 fi
-# A Node that is there already, from wherever it came, is good enough from version 18 on.
-if ! has npm || [[ $(node -p 'process.versions.node.split(".")[0] >= 18' 2> /dev/null) != true ]]; then
-  "$need_or_want" nodejs npm
-fi
 if [[ $with_tests == yes ]]; then
+  # The Python clients and examples run on the system's Python, with its libraries.
   need libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev \
-    "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev" \
     shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps \
-    python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt \
+    python3-socketio python3-requests python3-websocket python3-flask python3-jwt \
     python3-cryptography ruby ruby-msgpack ruby-redis datefudge ${chromium:+"$chromium"}
   [[ -n $chromium ]] || has chromium || say "note: this system has Chromium only as a snap; the browser test needs a 'chromium' command"
+  # Only the linters and the fuzzers need clang. Ubuntu 24.04 has this version only from apt.llvm.org.
+  clang=(clang{,-format,-tidy}-22 libclang-rt-22-dev)
+  if [[ $system == debian* ]]; then need "${clang[@]}"; else want "${clang[@]}"; fi
 fi
 
 # The headers of two versions of Boost cannot be installed together, but their shared libraries can.
@@ -154,7 +158,7 @@ fi
 
 if [[ $only_site == yes ]]; then
   required=() optional=() to_unpack=() database_packages=()
-  need python3 python3-pip ca-certificates
+  need ca-certificates
 fi
 
 missing=("${required[@]}" "${to_unpack[@]}" "${database_packages[@]}")
@@ -173,8 +177,7 @@ as_root=()
 may_install=yes
 if [[ $(id -u) -ne 0 ]]; then
   as_root=(sudo)
-  # Of the optional packages, only npm is worth a password prompt, because the chat page needs it.
-  [[ ${#required[@]} -ne 0 || " ${optional[*]} " == *" npm "* ]] || as_root+=(-n)
+  [[ ${#required[@]} -ne 0 ]] || as_root+=(-n)  # No optional package is worth a password prompt.
   if ! has sudo || ! "${as_root[@]}" true 2> /dev/null; then may_install=no; fi
 fi
 

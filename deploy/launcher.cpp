@@ -1,8 +1,8 @@
 // bin/gossamer of the relocatable archive. It is linked statically, so it starts on any Linux.
 //
 // It becomes libexec/gossamer, with the same pid, descriptors and arguments. That program runs on
-// the system's glibc and C++ runtime if they are new enough, so that the system's security updates
-// apply. Otherwise it runs on those in the folder glibc, through their loader.
+// the system's glibc if that is new enough, so that the system's security updates apply.
+// Otherwise it runs on the one in the folder glibc, through its loader.
 #include <array>
 #include <cerrno>
 #include <climits>

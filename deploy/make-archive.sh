@@ -3,8 +3,8 @@
 #
 #   deploy/make-archive.sh PREFIX FOLDER
 #
-# PREFIX has bin/gossamer, lib/gossamer and share/gossamer, with the browser client. The archive and its checksum are written to FOLDER.
-# The libraries and their licences come from this machine's Debian packages. Needs patchelf, and g++ for the launcher.
+# PREFIX is the folder usr of the Debian package, which has GCC's runtime. The archive and its checksum are written to FOLDER.
+# The other libraries and their licences come from this machine's Debian packages. Needs patchelf, and GCC for the launcher.
 # It warns if apt knows of an update for a bundled library.
 set -euo pipefail
 export LC_ALL=C
@@ -20,18 +20,19 @@ prefix=$1
 folder=$(realpath -m "$2")
 addon=gossamer-descriptors.node
 launcher=$(dirname "${BASH_SOURCE[0]}")/launcher.cpp
-for file in bin/gossamer "lib/gossamer/$addon" share/doc/gossamer/LICENSE \
+runtime=(libstdc++.so.6 libgcc_s.so.1)
+for file in bin/gossamer "lib/gossamer/$addon" "${runtime[@]/#/lib/gossamer/}" share/doc/gossamer/{LICENSE,gcc-runtime.txt} \
   share/gossamer/{web/index.html,client/{socket.io.js,NOTICES,.admin-ui/index.html}}; do
   [[ -f $prefix/$file ]] || die "$prefix lacks $file"
 done
-compiler=/usr/bin/g++  # The launcher contains parts of this compiler's libraries, whose licences Debian's packages have.
-for tool in "$compiler" patchelf strip objdump dpkg-query; do
+"$(dirname "${BASH_SOURCE[0]}")/toolchain.sh" --check gcc
+read -ra compiler <<< "${CXX:-c++}"
+for tool in patchelf objdump dpkg-query; do
   command -v "$tool" > /dev/null || die "needs $tool: run deploy/install-deps.sh --package on Debian or Ubuntu"
 done
 
-# These go into the folder glibc, which only a system with older ones or none uses. The C++ runtime is among them, because it
-# needs a newer glibc than the rest does.
-of_the_system='^lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so'
+# These go into the folder glibc, which only a system with an older one or none uses.
+of_the_system='^lib(c|m|dl|rt|pthread|resolv)\.so'
 # The system's name services may load these parts of glibc, which must match the rest of it.
 for_name_services=(libanl.so.1 libdl.so.2 libnsl.so.1 libnss_{compat,hesiod}.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1)
 # These are compiled into the program. The licence file of Boost.JSON's package covers all of Boost.
@@ -57,17 +58,8 @@ package_of() {
   { dpkg-query -S "$file" || dpkg-query -S "${file#/usr}"; } 2> /dev/null | sed -n '/^diversion /!s/: .*//p'
 }
 
-# packaged_file LIBRARY: prints the file that a package has installed. A newer compiler may have redirected the link to it.
-packaged_file() {
-  local file
-  for file in "$1" "$1".*; do
-    if package_of "$file" > /dev/null; then
-      echo "$file"
-      return
-    fi
-  done
-  return 1
-}
+# add_to_index WHAT LICENCE SOURCE
+add_to_index() { printf '%-32s %-32s %s\n' "$@" >> "$licenses/INDEX"; }
 
 # add_license WHAT PACKAGE: a package is downloaded if it is not installed, or if the system leaves out documentation.
 add_license() {
@@ -82,16 +74,15 @@ add_license() {
     file=$work/unpacked$file
   fi
   cp "$file" "$licenses/$package.txt"
-  printf '%-32s %-32s %s\n' "$1" "$package.txt" "$source" >> "$licenses/INDEX"
+  add_to_index "$1" "$package.txt" "$source"
 }
 
 # bundle FILE PLACE: copies a file of this machine into the archive, with its licence.
 bundle() {
-  local file package
+  local package
   [[ -f $1 ]] || die "the program needs ${2#*/}, which is not installed"
-  file=$(packaged_file "$1") || die "$1 belongs to no package, so its licence is unknown"
-  package=$(package_of "$file")
-  cp -L "$file" "$top/$2"
+  package=$(package_of "$1") || die "$1 belongs to no package, so its licence is unknown"
+  cp -L "$1" "$top/$2"
   add_license "$2" "$package"
   bundled_packages+=("$package")
 }
@@ -114,23 +105,30 @@ $pending
 Run this as root, and build again: apt-get install --only-upgrade $(cut -d' ' -f1 <<< "$pending" | paste -sd' ')" >&2
 }
 
-# newest PREFIX: the highest version of the system's symbols that the archive needs.
-newest() { objdump -p "$top"/{lib,libexec}/* | sed -n "s/.* $1_\([0-9.]*\)$/\1/p" | sort -V | tail -1; }
+needed_glibc() { objdump -p "$top"/{lib,libexec}/* | sed -n 's/.* GLIBC_\([0-9.]*\)$/\1/p' | sort -V | tail -1; }
 
 mkdir -p "$top"/{bin,glibc,lib,libexec,share} "$licenses" "$folder"
 cp -RL "$prefix/share/gossamer" "$top/share/"
 if [[ -d $prefix/share/man ]]; then cp -RL "$prefix/share/man" "$top/share/"; fi
 echo "While this file exists, bin/gossamer serves the folders beside it by default." > "$top/share/gossamer/relocatable"
-"$compiler" -std=c++23 -Os -Wall -Wextra -static-pie -s -Wl,--gc-sections -o "$top/bin/gossamer" "$launcher"
-strip -o "$top/libexec/gossamer" "$prefix/bin/gossamer"
-strip -o "$top/bin/$addon" "$prefix/lib/gossamer/$addon"  # socket.io-gossamer loads it from the folder of the program.
+"${compiler[@]}" -std=c++23 -Os -Wall -Wextra -static-pie -s -Wl,--gc-sections -o "$top/bin/gossamer" "$launcher"
+patchelf --remove-rpath "$top/bin/gossamer"  # conda-forge's GCC adds one, with which a static program crashes at its start.
+cp "$prefix/bin/gossamer" "$top/libexec/"
+cp "$prefix/lib/gossamer/$addon" "$top/bin/"  # socket.io-gossamer loads it from the folder of the program.
 # Unlike DT_RUNPATH, DT_RPATH also applies to the libraries' own dependencies. Unlike LD_LIBRARY_PATH, no child inherits it.
 patchelf --force-rpath --set-rpath "\$ORIGIN/../lib" "$top/libexec/gossamer"
 
-# The loader's cache may prefer the libraries of a compiler that is not Debian's.
-libraries=$(libraries_of env LD_LIBRARY_PATH="/usr/lib/$("$compiler" -print-multiarch)" ldd "$prefix/bin/gossamer")
+cp "$prefix/share/doc/gossamer/gcc-runtime.txt" "$licenses/"
+libraries=$(libraries_of ldd "$prefix/bin/gossamer")
 while read -r library path; do
-  if [[ $library =~ $of_the_system ]]; then bundle "$path" "glibc/$library"; else bundle "$path" "lib/$library"; fi
+  if [[ " ${runtime[*]} " == *" $library "* ]]; then
+    cp "$prefix/lib/gossamer/$library" "$top/lib/"
+    add_to_index "lib/$library" gcc-runtime.txt "$(sed -n 's/^Source: //p' "$licenses/gcc-runtime.txt")"
+  elif [[ $library =~ $of_the_system ]]; then
+    bundle "$path" "glibc/$library"
+  else
+    bundle "$path" "lib/$library"
+  fi
 done <<< "$libraries"
 loader=$(realpath "$(patchelf --print-interpreter "$prefix/bin/gossamer")")
 bundle "$loader" glibc/gossamer  # A process gets the name of its loader's file, which ps and pkill use.
@@ -139,6 +137,7 @@ for library in "${for_name_services[@]}"; do
 done
 loaded=$(libraries_of "$top/glibc/gossamer" --library-path "$top/glibc" --list "$top/libexec/gossamer")
 if outside=$(grep -vF " $top/" <<< "$loaded"); then die "the program still loads: $outside"; fi
+[[ $("$top/bin/gossamer" --version) == "$version" ]] || die "the launcher does not start the program"
 
 for package in "${header_packages[@]}"; do add_license headers "$package"; done
 cp "$launcher" "$licenses/"  # The LGPL demands that users can link it with another glibc.
@@ -158,16 +157,18 @@ $version, a Socket.IO server and cluster
 
 To upgrade, put the new folder at the same path, and send SIGHUP to the process of "gossamer cluster".
 You can move this folder anywhere, and make a symbolic link to bin/gossamer.
-The program uses the system's glibc $(newest GLIBC) or later, if the system also has a libstdc++ with GLIBCXX_$(newest GLIBCXX).
-On any other Linux, it uses those in glibc/. The file glibc/gossamer is glibc's loader, ${loader##*/}.
+The program uses the system's glibc $(needed_glibc) or later.
+On any other Linux, it uses the one in glibc/. The file glibc/gossamer is glibc's loader, ${loader##*/}.
 
-The libraries in lib/ and glibc/, including OpenSSL, are unchanged copies from $system.
+libstdc++ and libgcc come from GCC. The other libraries in lib/ and glibc/, including OpenSSL, are unchanged copies from
+$system.
 Updates of your system do not reach them, but you may replace them.
 glibc and some others are under the LGPL. libstdc++ and libgcc are under the GPL with the GCC Runtime Library Exception.
-If you pass these files on, offer their source too. "apt-get source PACKAGE=VERSION" fetches it on that system.
+If you pass these files on, offer their source too. "apt-get source PACKAGE=VERSION" fetches it on that system,
+and licenses/gcc-runtime.txt has the address of GCC's.
 bin/gossamer contains parts of glibc, libstdc++ and libgcc. To link it with others, run:
     g++ -std=c++23 -static-pie -o bin/gossamer licenses/launcher.cpp
-licenses/INDEX names the licence file and the source package of each library.
+licenses/INDEX names the licence file and the source of each library.
 The texts that those files refer to are in licenses/common-licenses.
 licenses/npm.txt covers the browser client and the Admin UI.
 END

@@ -16,7 +16,7 @@ die() {
 [[ $# -eq 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 sources=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../gateway/npm_package")
 folder=$(realpath -m "$2")
-command -v npm > /dev/null || die "needs npm: run deploy/install-deps.sh --package on Debian or Ubuntu"
+"$(dirname "${BASH_SOURCE[0]}")/toolchain.sh" --check node
 version=$(node -p 'require(process.argv[1]).version' "$sources/package.json")
 
 work=$(mktemp -d)

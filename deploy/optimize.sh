@@ -3,7 +3,7 @@
 #
 #   deploy/optimize.sh GENERATOR
 #
-# GENERATOR is a plain build of the program, which generates the load of the training. Needs g++, Node 26, npm and openssl.
+# GENERATOR is a plain build of the program, which generates the load of the training. Needs openssl too.
 # It downloads the source of CAF once. The training uses only the loopback interface.
 set -euo pipefail
 
@@ -26,10 +26,8 @@ build_for() {
     failed "the build"
 }
 
-for tool in node npm openssl; do
-  command -v "$tool" > /dev/null || { say "needs $tool"; exit 1; }
-done
-[[ $(node -p 'parseInt(process.versions.node) >= 26') == true ]] || { say "needs Node 26, not $(node --version)"; exit 1; }
+deploy/toolchain.sh --check gcc cmake node
+command -v openssl > /dev/null || { say "needs openssl"; exit 1; }
 mkdir -p "$build"
 : > "$log"
 if [[ ! tests/clients/node_modules/.package-lock.json -nt tests/clients/package-lock.json ]]; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what a build needs, and makes the Debian packages in build/package.
+# Installs what a build needs, and makes the Debian packages in build/package. It reuses what the quickstart has compiled.
 #
 #   deploy/package.sh             prints the path of the program's package, which fits the release of this machine
 #   deploy/package.sh --tarball   also makes a relocatable archive with the libraries, and prints its path instead
@@ -21,37 +21,43 @@ for argument; do
     *) usage; exit 2 ;;
   esac
 done
-build=build/package
-log=$build/log.txt
+build=build/quickstart
+folder=build/package
+log=$folder/log.txt
 # shellcheck source=deploy/build-log.sh
 source deploy/build-log.sh
 
 deploy/install-deps.sh --package >&2
 if ! command -v dpkg-deb > /dev/null; then
-  echo "package.sh: needs Debian or Ubuntu; docs/building.md shows how to run it in a container" >&2
+  echo "package.sh: needs Debian or Ubuntu; docs/building.md shows how to build in a container" >&2
   exit 1
 fi
-mkdir -p "$build"
-cmake --preset package -DGOSSAMER_OPTIMIZED_PROGRAM= > "$log" 2>&1 || failed cmake
+mkdir -p "$folder"
+generator=Ninja
+[[ ! -e $build/Makefile ]] || generator="Unix Makefiles"  # CMake cannot change the choice of the quickstart.
+configure() { cmake --preset package -G "$generator" -DGOSSAMER_OPTIMIZED_PROGRAM="$1" >> "$log" 2>&1 || failed cmake; }
+: > "$log"
+[[ -e $build/build.ninja || -e $build/Makefile ]] || rm -f "$build/CMakeCache.txt"  # An attempt that failed must not fix the choice of tools.
+configure ""
 deploy/watch-build.sh "$log" "$build" all >&2 || failed "the build"
 if [[ $is_optimized == yes ]]; then
   program=$(deploy/optimize.sh "$build/gateway/gossamer")
-  strip -o "$build/optimized-gossamer" "$program"
-  cmake --preset package -DGOSSAMER_OPTIMIZED_PROGRAM="$PWD/$build/optimized-gossamer" >> "$log" 2>&1 || failed cmake
+  strip -o "$folder/optimized-gossamer" "$program"
+  configure "$PWD/$folder/optimized-gossamer"
 fi
-rm -f "$build"/*.deb
-(cd "$build" && cpack) >> "$log" 2>&1 || failed cpack
+rm -f "$folder"/*.deb
+cpack --config "$build/CPackConfig.cmake" -B "$folder" >> "$log" 2>&1 || failed cpack
 if [[ -z $format ]]; then
-  realpath "$build"/gossamer_*.deb
+  realpath "$folder"/gossamer_*.deb
   exit 0
 fi
-rm -rf "$build/installed" "$build"/gossamer-*.tar.gz{,.sha256}
-dpkg-deb -x "$build"/gossamer_*.deb "$build/installed"
-archive=$(deploy/make-archive.sh "$build/installed/usr" "$build")
+rm -rf "$folder/installed" "$folder"/gossamer-*.tar.gz{,.sha256}
+dpkg-deb -x "$folder"/gossamer_*.deb "$folder/installed"
+archive=$(deploy/make-archive.sh "$folder/installed/usr" "$folder")
 if [[ $format == --npm ]]; then
-  rm -f "$build"/socket.io-gossamer-*.tgz "$build"/gossamer-client-*.tgz
-  deploy/make-npm.sh "$archive" "$build"
-  deploy/client/pack.sh "$build"
+  rm -f "$folder"/socket.io-gossamer-*.tgz "$folder"/gossamer-client-*.tgz
+  deploy/make-npm.sh "$archive" "$folder"
+  deploy/client/pack.sh "$folder"
 else
   echo "$archive"
 fi

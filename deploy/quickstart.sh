@@ -52,13 +52,12 @@ done
 [[ $port =~ ^[0-9]+$ && $port -ge 1 && $port -le 65535 ]] || die "--port needs a number from 1 to 65535, got '$port'"
 [[ $nodes =~ ^[1-9]$ ]] || die "--nodes needs a number from 1 to 9, got '$nodes'"
 
-build=build/quickstart
+build=build/quickstart  # deploy/package.sh builds here too.
 client=build/client
 web=examples/chat/web
 log=$build/log.txt
 
 deploy/install-deps.sh
-command -v cmake > /dev/null || die "needs CMake 3.25 or later"
 pages=(--client-dir "$client" --web-dir "$web")
 if ! deploy/client/fetch.sh "$client"; then
   say "going on without the chat page and the Admin UI; run this again when npm works"

@@ -83,7 +83,6 @@ commit=  # HEAD at the start, if the work tree is clean
 [[ -n $(git status --porcelain 2>&1) ]] || commit=$(git rev-parse HEAD)
 unset TEST_FILTER CONTROL
 export UBSAN_OPTIONS=print_stacktrace=1
-export ASAN_OPTIONS=detect_stack_use_after_return=1  # as g++ 14 does by itself
 
 # phase NAME: notes the time of the last phase, and begins the next.
 phase() {
@@ -97,19 +96,6 @@ phase() {
 summary() { python3 -B tests/runner/summary.py "$@"; }
 plan() { python3 -B tests/runner/plan.py "$1" "build/$preset" "${@:2}" "${reports[@]}"; }
 pattern_of() { (IFS='|' && echo "^($*)\$"); }
-
-# Puts Node 26 and its npm first in PATH. Their own folder stays out of PATH, because it may have other tools, such as openssl.
-select_node() {
-  local program tool
-  [[ $(node --version 2> /dev/null) != v26.* ]] || return 0
-  program=$(tests/node/find-node.sh 26) || fail "the tests need Node 26"
-  mkdir -p build/node
-  ln -sfn "$program" build/node/node
-  for tool in npm npx; do
-    if [[ -e ${program%/*}/$tool ]]; then ln -sfn "${program%/*}/$tool" "build/node/$tool"; fi
-  done
-  PATH=$PWD/build/node:$PATH
-}
 
 # Installs the Node and Python packages of each folder, again only if their list or the version of Python has changed.
 install_packages() {
@@ -250,7 +236,7 @@ long() {
 }
 
 fuzz() {
-  configure fuzz -DCMAKE_CXX_COMPILER="$(command -v clang++-14 || command -v clang++-19)"
+  configure fuzz
   build fuzz_targets
   run "the fuzz targets" -L fuzz -j "$cores"
 }
@@ -278,7 +264,6 @@ tsan() {
 }
 
 deploy/install-deps.sh --tests >&2
-select_node
 install_packages
 case $mode in
   --default)
@@ -310,7 +295,7 @@ case $mode in
   --tsan) tsan "${@:2}" ;;
   --deploy)
     [[ $(id -u) -eq 0 ]] || refuse "--deploy needs root, for its containers and network namespaces"
-    configure deploy
+    configure dev
     build tests_deploy
     GOSSAMER_PACKAGE=${GOSSAMER_PACKAGE:-$(deploy/package.sh)} || fail "cannot build the package"
     export GOSSAMER_PACKAGE
@@ -318,7 +303,6 @@ case $mode in
     ;;
   --long) long "${@:2}" ;;
   *)
-    [[ $mode != deploy_* || $mode == deploy_static_* ]] || preset=deploy
     configure "$preset"
     build_suite "$mode"
     TEST_FILTER=${2:-} run "$mode" -R "^$mode\$"

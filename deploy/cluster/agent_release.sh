@@ -19,14 +19,24 @@ variables_for() {
   [[ ! -e $1/app ]] || echo "LD_LIBRARY_PATH=$1/libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
 }
 
-# Gives a program of one's own those libraries of the archive that the host lacks. Each library may need further ones.
+# lacking_libraries PROGRAM FOLDER: prints those that the host and the folder lack, or have only without a version that it needs.
+lacking_libraries() {
+  LC_ALL=C LD_LIBRARY_PATH=$2 ldd "$1" 2>&1 |
+    sed -n -e 's/^\t\([^ /]*\) => not found$/\1/p' -e 's/.*\/\([^/]*\): version .* not found (required by .*/\1/p'
+}
+
+# Gives a program of one's own those libraries of the archive or of the Debian package that the host lacks. Each may need further ones.
 link_libraries() {
   local folder=$release.next library _
   rm -rf "$folder/libraries" && mkdir "$folder/libraries"
   [[ -e $folder/app ]] || return 0
   for _ in {1..8}; do
-    for library in $(LD_LIBRARY_PATH=$folder/libraries ldd "$folder/app" 2> /dev/null | sed -n 's/^\t\([^ /]*\) => not found$/\1/p'); do
-      [[ ! -e $folder/gossamer/lib/$library ]] || ln -sf "../gossamer/lib/$library" "$folder/libraries/"
+    for library in $(lacking_libraries "$folder/app" "$folder/libraries"); do
+      if [[ -e $folder/gossamer/lib/$library ]]; then
+        ln -sf "../gossamer/lib/$library" "$folder/libraries/"
+      elif [[ -e /usr/lib/gossamer/$library ]]; then
+        ln -sf "/usr/lib/gossamer/$library" "$folder/libraries/"
+      fi
     done
   done
 }

@@ -1,6 +1,4 @@
 """Says why the instances, which run Debian 12, could not run a package. It reads the file and runs nothing of it."""
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io
@@ -19,8 +17,9 @@ ELF_MACHINES = {62: 'amd64', 183: 'arm64'}
 LIBRARIES = ('libboost-json1.81.0', 'libcaf-core0.17', 'libcaf-io0.17', 'libcurl4', 'libfmt9', 'libhiredis0.14',
              'libprometheus-cpp-core1.0', 'libssl3', 'libtomlplusplus3')
 # These are its versions of the C and C++ runtimes, as packages and as versions of symbols.
-VERSIONS_MAX = {'libc6': (2, 36), 'libstdc++6': (12, 2, 0), 'GLIBC': (2, 36), 'GLIBCXX': (3, 4, 30)}
-REMEDY = 'Build it on Debian 12, or pass the archive from `deploy/package.sh --tarball`'
+VERSIONS_MAX = {'libc6': (2, 36), 'libstdc++6': (12, 2, 0), 'GLIBC': (2, 36), 'GLIBCXX': (3, 4, 30), 'CXXABI': (1, 3, 13)}
+OWN_RUNTIME = 'usr/lib/gossamer/libstdc++.so.6'  # The node's unit has this folder in LD_LIBRARY_PATH.
+REMEDY = 'Build it on Debian 12 and add the files of the package gossamer, or pass the archive from `deploy/package.sh --tarball`'
 
 
 class Unfit(Exception):
@@ -119,6 +118,11 @@ def debian_12_lacks(dependency: str) -> bool:
     return is_renamed or name.endswith('t64') or (minimum is not None and is_too_new(name, minimum[1]))
 
 
+def symbol_versions(elf: bytes, libraries: bytes) -> set[tuple[str, str]]:
+    """Returns the versions that a file needs or defines. `libraries` is a pattern for their prefixes."""
+    return {(name.decode(), version.decode()) for name, version in re.findall(rb'(%s)_([\d.]+)\0' % libraries, elf)}
+
+
 def check_deb(content: bytes, architecture: str, program: str) -> None:
     control = re.sub(r'\r?\n[ \t]', ' ', deb_part(content, 'control.tar').get('control', b'').decode(errors='replace'))
     fields = {name.lower(): value.strip() for name, value in re.findall(r'(?m)^([\w-]+):(.*)', control)}
@@ -128,12 +132,13 @@ def check_deb(content: bytes, architecture: str, program: str) -> None:
     missing = [choices.strip() for choices in dependencies if all(map(debian_12_lacks, choices.split('|')))]
 
     # Another command may come from the image or from a dependency, as /usr/bin/env does.
-    executable = deb_part(content, 'data.tar').get(program.lstrip('/'))
+    files = deb_part(content, 'data.tar')
+    executable = files.get(program.lstrip('/'))
     if executable is None and program == GOSSAMER:
         raise Unfit(f"it lacks {GOSSAMER}. For your own program, set the module's variable command")
     if executable and executable.startswith(b'\x7fELF'):
         check_architecture(architecture_of(executable), architecture)
-        symbols = {(name.decode(), version.decode()) for name, version in re.findall(rb'(GLIBC|GLIBCXX)_([\d.]+)\0', executable)}
+        symbols = symbol_versions(executable, b'GLIBC|GLIBCXX|CXXABI') - symbol_versions(files.get(OWN_RUNTIME, b''), b'GLIBCXX|CXXABI')
         missing += [f'{name}_{version}' for name, version in sorted(symbols) if is_too_new(name, version)]
     if missing:
         raise Unfit(f'the instances run Debian 12, which lacks {", ".join(missing)}. {REMEDY}')

@@ -37,6 +37,7 @@ for device in null urandom; do touch "$0/dev/$device"; mount --bind "/dev/$devic
 exec chroot --userspec={USER}:{USER} --groups= "$0" /bin/busybox env -i PATH=/usr/local/bin:/bin "HOME={HOME}" "$@"'''
 AUTHORITIES = ('etc/ssl/certs/ca-certificates.crt', 'etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem', 'etc/ssl/ca-bundle.pem',
                'etc/ssl/cert.pem')
+RUNTIME = {'libstdc++.so.6', 'libgcc_s.so.1'}
 BACKEND = ('--app=backend', '--auth-anonymous')
 # It stands in for `apt-get download`, with which make-archive.sh gets a licence that this machine lacks.
 DOWNLOAD_OF_A_LICENCE = r'''#!/bin/bash -e
@@ -106,9 +107,12 @@ class Root:
         self.assertEqual(process.returncode, 0, self.log.read_text())
 
     def assert_glibc(self, pid, is_bundled):
-        """A process has either all or none of the bundled glibc and C++ runtime, and the same name with both."""
-        files = re.findall(r'(?m)/.*/lib(?:c|m|gcc_s|stdc\+\+)[-.][^/\n]*$', pathlib.Path(f'/proc/{pid}/maps').read_text())
+        """A process has either all or none of the bundled glibc, and in both cases the bundled C++ runtime and the same name."""
+        maps = pathlib.Path(f'/proc/{pid}/maps').read_text()
+        files = re.findall(r'(?m)/.*/lib[cm][-.][^/\n]*$', maps)
         self.assertEqual({'/glibc/' in file for file in files}, {is_bundled}, files)
+        self.assertEqual({name for name in RUNTIME if f'/lib/{name}\n' in maps}, RUNTIME)
+        self.assertNotRegex(maps, r'-linux-gnu/lib(gcc_s|stdc\+\+)')
         self.assertEqual(pathlib.Path(f'/proc/{pid}/comm').read_text(), 'gossamer\n')
 
     def wait_for(self, process, words):
@@ -151,7 +155,7 @@ class InRoot(Unpacked):
 
     def test_serves_the_chat_on_three_nodes_and_rolls_to_a_new_download(self):
         bundled = {one.name for one in (self.home / 'any folder/lib').iterdir()}
-        self.assertEqual(bundled & {one.name for one in (self.root / 'usr').rglob('*.so*')}, set())
+        self.assertEqual(bundled & {one.name for one in (self.root / 'usr').rglob('*.so*')}, RUNTIME)
         urls = [f'http://127.0.0.1:{port}' for port in (3001, 3002, 3003)]
         with self.running(self.inside(PROGRAM, 'cluster', '--nodes=3', '--node-ports=3001'), 'nodes are up') as supervisor:
             self.assertEqual(os.stat(f'/proc/{supervisor.pid}').st_uid, USER)
@@ -250,9 +254,9 @@ def assert_has_licences(case, top, *further):
     bundled = [f'{folder}/{file.name}' for folder in ('lib', 'glibc') for file in (top / folder).iterdir()]
     case.assertEqual({row[0] for row in rows}, {'headers', *bundled})
     case.assertEqual((licenses / 'launcher.cpp').read_text(), (DEPLOY / 'launcher.cpp').read_text())
-    case.assertIn('GCC RUNTIME LIBRARY EXCEPTION', (licenses / 'libstdc++6.txt').read_text())
+    case.assertIn('GCC RUNTIME LIBRARY EXCEPTION', (licenses / 'gcc-runtime.txt').read_text())
     for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl', 'postgresql', 'sqlite',
-                 'glibc'):
+                 'glibc', 'gcc'):
         case.assertIn(name, ' '.join(row[2] for row in rows))
     for file in ('../LICENSE', *further, *(row[1] for row in rows)):
         text = (licenses / file).read_text(errors='replace')
@@ -272,14 +276,22 @@ class Contents(Case):
         self.assertEqual(re.findall(r'NEEDED +(\S+)', headers), ['libc.so.6'])
         self.assertLessEqual(max(map(int, re.findall(r'GLIBC_2\.(\d+)', headers))), 17)
 
+    def test_no_file_looks_for_libraries_in_a_folder_of_the_builder(self):
+        sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
+        files = ('libexec/gossamer', 'bin/gossamer', 'bin/gossamer-descriptors.node', *(f'lib/{name}' for name in RUNTIME))
+        self.assertEqual(re.findall(r'R(?:UN)?PATH +(\S+)', sh('objdump', '-p', *files, cwd=self.folder)), ['$ORIGIN/../lib'])
+
     def test_the_checksum_matches(self):
         self.assertEqual(sh('sha256sum', '-c', f'{archive().name}.sha256', cwd=archive().parent), f'{archive().name}: OK')
 
     def test_a_pending_update_of_a_bundled_library_is_named(self):
         sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
         for source, target in (('share', 'share'), ('libexec', 'bin'), ('bin', 'lib/gossamer'),
+                               *((f'lib/{name}', f'lib/gossamer/{name}') for name in RUNTIME),
+                               ('licenses/gcc-runtime.txt', 'share/doc/gossamer/gcc-runtime.txt'),
                                ('LICENSE', 'share/doc/gossamer/LICENSE')):
             os.renames(self.folder / source, self.folder / 'usr' / target)
+        sh('patchelf', '--set-rpath', '$ORIGIN/../lib/gossamer', self.folder / 'usr/bin/gossamer')
         openssl, architecture = sh('dpkg-query', '-S', '*/libssl.so.3').split(':')[0], sh('dpkg', '--print-architecture')
         os.chmod(self.file('apt-get', DOWNLOAD_OF_A_LICENCE), 0o755)
         self.file('sources', 'deb [trusted=yes] file:/updates ./\n')

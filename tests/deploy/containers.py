@@ -77,14 +77,16 @@ class Buildah:
     def __call__(self, *arguments, timeout=900, within=()):
         return sh(*within, *self.command, *arguments, timeout=timeout, env={**os.environ, "BUILDAH_ISOLATION": "chroot"})
 
-    def make_base(self, root, runs_npm=False):
+    def make_base(self, root, compiles=False):
         empty = self("from", "scratch")
         self("add", empty, root, "/")
         with tempfile.NamedTemporaryFile("w") as source:  # it fails `apt-get update`, as a suite that Debian has removed does
             print("deb file:/srv/retired bookworm-backports main", file=source, flush=True)
             self("add", "--chmod", "644", empty, source.name, "/etc/apt/sources.list.d/retired.list")
-        if runs_npm:  # it trusts the certificates that this machine does, which may be more than Debian's
-            self("add", empty, "/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/host.crt")
+        if compiles:  # It also stands in for micromamba's image, and trusts the certificates that this machine does.
+            self("add", empty, shutil.which("micromamba"), "/usr/bin/micromamba")
+            for place in ("/etc/ssl/host.crt", "/etc/ssl/certs/ca-certificates.crt"):
+                self("add", empty, "/etc/ssl/certs/ca-certificates.crt", place)
             self("config", "--env", "NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt", empty)
         self("commit", "--rm", "--format", "docker", empty, "localhost/base")
 
@@ -119,7 +121,7 @@ class Image:
     def build(base, folder, from_source):
         with tempfile.TemporaryDirectory(dir=CACHE) as name:
             buildah = Buildah(Path(name))
-            context, choice = REPOSITORY, []
+            context, choice = REPOSITORY, ["--build-arg", "MICROMAMBA=localhost/base"]
             if not from_source:
                 context, choice = Path(name) / "context", ["--build-arg", "PACKAGE=prebuilt"]
                 for part, files in (("deploy", DEPLOY.glob("Dockerfile*")), ("build/package", [package()])):
@@ -127,7 +129,7 @@ class Image:
                     for file in files:
                         shutil.copy(file, context / part / ("gossamer_test.deb" if file.suffix == ".deb" else file.name))
             try:
-                buildah.make_base(base, runs_npm=from_source)
+                buildah.make_base(base, compiles=from_source)
                 buildah.build(context, "-f", context / "deploy/Dockerfile", "--build-arg", "BASE=localhost/base", *choice,
                               "-t", "localhost/gossamer", timeout=7200 if from_source else 900)
                 sh("cp", "-a", buildah("mount", buildah("from", "--pull-never", "localhost/gossamer")), folder / "root")

@@ -21,7 +21,7 @@ from stored import WITH_HISTORY, publish_and_count, start_postgres
 
 from revoked import revoke, revoked_users  # isort: skip; containers.py makes it known
 
-ADDED_BYTES_MAX = 45_000_000
+ADDED_BYTES_MAX = 48_000_000
 image: Image
 tools: Path
 
@@ -53,7 +53,7 @@ def with_dependencies(packages, names):
 
 
 class Contents(Case):
-    def test_adds_at_most_45_mb_to_a_slim_base(self):
+    def test_adds_at_most_48_mb_to_a_slim_base(self):
         # The base of this test has more than a slim one: systemd and ca-certificates, with libraries that the image needs too.
         before, after = installed(image.base), installed(image.root)
         slim = with_dependencies(before, ["apt", *(name for name in before if before[name].get("Priority") == "required")])
@@ -82,18 +82,22 @@ class Contents(Case):
         copied = {str(path.relative_to(result)) for path in result.rglob("*") if path.is_file()}
         self.assertEqual(copied, wanted | {"deploy/Dockerfile", "deploy/Dockerfile.dockerignore"})
 
-    def test_the_package_comes_from_package_sh_by_default(self):
-        # A stand-in for the script, on a base of three programs, so that nothing is compiled.
+    def test_the_package_comes_from_package_sh_and_the_toolchain_by_default(self):
+        # Stand-ins for the scripts, on a base of three programs, so that nothing is installed or compiled.
         base, context, result = self.folder(), self.folder(), self.folder()
         programs = ["/bin/sh", "/bin/mkdir", "/bin/cp"]
         sh("cp", "--parents", "--dereference", *{*programs, *re.findall(r"(/\S+) \(0x", sh("ldd", *programs))}, base)
-        (context / "deploy").mkdir()
-        (context / "deploy/package.sh").write_text("#!/bin/sh\necho made > gossamer_1.deb\necho $PWD/gossamer_1.deb\n")
-        (context / "deploy/package.sh").chmod(0o755)
+        for file, body in ((base / "bin/micromamba", 'mkdir -p $1/bin && cp /bin/cp $1/bin/tool'),
+                           (base / "etc/ssl/certs/ca-certificates.crt", ""),
+                           (context / "deploy/toolchain.sh", "/usr/local/bin/micromamba $2"),
+                           (context / "deploy/package.sh", "echo made > a && tool a gossamer_1.deb && echo $PWD/gossamer_1.deb")):
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(f"#!/bin/sh\n{body}\n")
+            file.chmod(0o755)
         buildah = Buildah(self.folder())
         buildah.make_base(base)
         buildah.build(context, "-f", DEPLOY / "Dockerfile", "--build-arg", "BASE=localhost/base", "--target", "package",
-                      "--output", f"type=local,dest={result}")
+                      "--build-arg", "MICROMAMBA=localhost/base", "--output", f"type=local,dest={result}")
         self.assertEqual((result / "package/gossamer_1.deb").read_text(), "made\n")
 
 

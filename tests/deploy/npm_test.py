@@ -40,11 +40,8 @@ class InRoot(Root):
         return minimal_root(cls.release, 'libatomic1')  # Node needs it.
 
     def add_node(self):
-        self.assertNotIn('libnode', sh('ldd', shutil.which('node')), 'needs a self-contained Node, such as the official build')
-        shutil.copy(shutil.which('node'), self.root / 'bin/node')
-        shutil.copytree(pathlib.Path(shutil.which('npm')).resolve().parents[1], self.root / 'npm')
-        for name, target in (('env', 'busybox'), ('npm', '/npm/bin/npm-cli.js'), ('npx', '/npm/bin/npx-cli.js')):
-            (self.root / 'bin' / name).symlink_to(target)
+        sh(HERE / 'copy-node.sh', self.root)
+        (self.root / 'bin/env').symlink_to('busybox')
 
     def setUp(self):
         super().setUp()

@@ -15,8 +15,8 @@ sys.path += [str(ROOT / 'tests/program'), str(ROOT / 'tests/runner')]
 from commands import attempt, sh  # noqa: E402
 from program import Case  # noqa: E402
 
-BASIC_TOOLS = ('bash cat chmod cmp cp cut dirname env flock grep gzip id ln mkdir mktemp nice nproc readlink realpath rm '
-               'sed sha256sum tail tar tee touch true uname')
+BASIC_TOOLS = ('bash cat chmod cmp cp cut dirname env flock grep gzip id ln ls mkdir mktemp nice nproc readlink realpath rm '
+               'sed sha256sum sort tail tar tee touch true uname')
 GB = 10**9
 
 
@@ -37,6 +37,11 @@ class System(Case):
 
     def fake(self, name, body=''):
         self.write(f'bin/{name}', f'#!/usr/bin/env bash\necho "{name} $*" >> ~/calls\n{body}\n').chmod(0o755)
+
+    def toolchain(self, gcc='16.2.0', cmake='4.4.0', node='26.1.0', python='3.15.1'):
+        for name, answer in (('c++', gcc), ('cmake', f'cmake version {cmake}'), ('node', f'v{node}'), ('npm', ''),
+                             ('python3', f'Python {python}')):
+            self.fake(name, f'echo {answer}')
 
     def calls(self, name):
         return re.findall(rf'(?m)^{name} (.*)', (self.folder / 'calls').read_text())
@@ -75,12 +80,72 @@ class BuildJobs(System):
         self.assertIn('positive number', self.script('build-jobs.sh', code=2, CMAKE_BUILD_PARALLEL_LEVEL='many'))
 
 
+class Toolchain(System):
+    def check(self, code=1, **variables):
+        return self.script('toolchain.sh', '--check', 'gcc', 'cmake', 'node', 'python', code=code, **variables)
+
+    def micromamba(self, body=''):
+        self.fake('micromamba', body)
+        self.fake('id', 'echo 1000')
+
+    def test_the_required_versions_and_later_ones_pass(self):
+        for versions in ((), ('17.0.1', '4.10.0', '100.0.0', '3.15.0rc1'), ('16.0.0', '5.0.0', '26.0.0', '4.0.0')):
+            self.toolchain(*versions)
+            self.assertEqual(self.check(code=0), '')
+
+    def test_each_older_tool_is_named_with_a_remedy(self):
+        for tool, version, need in (('gcc', '9.5.0', 'GCC 16'), ('cmake', '4.3.9', 'CMake 4.4'), ('node', '25.9.0', 'Node.js 26'),
+                                    ('python', '3.9.2', 'Python 3.15')):
+            self.toolchain(**{tool: version})
+            said = self.check()
+            self.assertEqual(re.findall(r'needs (.*) or later, .* (\S+)\n', said), [(need, version)])
+            self.assertIn('toolchain.sh --install', said)
+
+    def test_all_missing_tools_are_named_at_once(self):
+        self.assertRegex(self.check(), '(?s)GCC 16.*CMake 4.4.*Node.js 26.*Python 3.15.*micromamba')
+        self.toolchain()
+        (self.folder / 'bin/npm').unlink()
+        self.assertIn('needs npm', self.check())
+
+    def test_checks_the_compiler_that_cmake_would_take(self):
+        self.toolchain(gcc='12.2.0')
+        self.fake('g++-16', 'echo 16.1.0')
+        self.check(code=0, CXX='g++-16 -m64')
+
+    def test_installs_once_and_gives_gcc_the_headers_of_the_system(self):
+        self.micromamba()
+        for _ in range(2):
+            tools = pathlib.Path(self.script('toolchain.sh', '--install').splitlines()[-1])
+        self.assertEqual(tools, self.folder / '.local/share/gossamer/toolchain/bin')
+        self.assertEqual(len(self.calls('micromamba')), 2)
+        self.assertIn('--sysroot=/ ', (tools / 'c++').read_text())
+
+    def test_repeats_an_installation_that_failed(self):
+        self.assertIn('needs micromamba', self.script('toolchain.sh', '--install', self.folder / 'tools', code=1))
+        self.micromamba('[[ $* != *nodejs* ]]')
+        self.assertIn('could not install', self.script('toolchain.sh', '--install', code=1))
+        self.micromamba()
+        self.script('toolchain.sh', '--install')
+        self.assertEqual(len(self.calls('micromamba')), 4)
+
+    def test_leaves_a_folder_with_other_files_alone(self):
+        self.micromamba()
+        own = self.write('mine/bin/program', '')
+        self.assertIn('has other files', self.script('toolchain.sh', '--install', self.folder / 'mine', code=1))
+        self.assertTrue(own.exists())
+
+
 class InstallDeps(System):
+    def setUp(self):
+        super().setUp()
+        self.toolchain()
+
     def debian(self, version=13, user=0, without=(), further=()):
         """Makes a system with all required packages and no optional one."""
         self.write('etc/os-release', f'ID=debian\nVERSION_ID="{version}"\n')
         (self.folder / 'usr/sbin').mkdir(parents=True, exist_ok=True)
-        packages = {'g++', 'cmake', 'pkg-config', *self.install('--libraries').split(), *further} - {'libjemalloc-dev', *without}
+        libraries = re.sub(r'(libboost\S*)-dev', rf'\g<1>{1.81 if version == 12 else 1.83}-dev', self.install('--libraries'))
+        packages = {'binutils', 'libc6-dev', 'pkg-config', *libraries.split(), *further} - {'libjemalloc-dev', *without}
         self.fake('dpkg-query', f'printf "ii %s\\n" {" ".join(packages)}')
         self.fake('dpkg-deb', 'mkdir -p "$3/usr/include/msgpack/v3"; touch "$3"/usr/include/msgpack{.hpp,/v3/parse.hpp}')
         self.fake('id', f'echo {user}')
@@ -100,9 +165,18 @@ class InstallDeps(System):
             self.assertRegex(self.install('--tests'), '(?s)Boost 1.81.*deploy/build-caf.sh.*GoogleTest')
 
     def test_the_site_needs_only_python(self):
-        self.debian(12, without=['g++', 'libfmt-dev'])
+        self.debian(12, without=['libfmt-dev'])
+        self.toolchain(gcc='12.2.0', cmake='3.25.1', node='18.0.0')
         self.install('--site')
-        self.assertEqual(self.installations(), ['python3 python3-pip ca-certificates'])
+        self.assertEqual(self.installations(), ['ca-certificates'])
+
+    def test_an_old_tool_stops_it_before_apt_runs(self):
+        self.debian(without=['libfmt-dev'])
+        for tool, arguments in (('gcc', []), ('cmake', ['--package']), ('node', []), ('python', ['--tests']), ('python', ['--site'])):
+            self.toolchain(**{tool: '3.0.0'})
+            self.assertIn('is version 3.0.0', self.install(*arguments, code=1))
+        self.assertEqual(self.calls('apt-get'), [])
+        self.install()  # The quickstart needs no Python.
 
     def test_macos_is_pointed_to_the_container(self):
         self.fake('uname', 'echo Darwin')
@@ -110,7 +184,7 @@ class InstallDeps(System):
 
     def test_a_user_without_root_goes_on_without_optional_packages(self):
         self.debian(user=1000)
-        self.assertRegex(self.install(), 'going on without .*ccache mold .*libjemalloc-dev ninja-build nodejs npm')
+        self.assertRegex(self.install(), 'going on without .*ccache mold .*libjemalloc-dev ninja-build')
         self.assertIn('optional', self.install('--check'))
         self.fake('sudo', 'exit 1')
         self.assertIn('going on without', self.install())
@@ -120,13 +194,13 @@ class InstallDeps(System):
         self.debian(user=1000, without=['libfmt-dev'])
         self.assertIn('needs root or sudo to install: libfmt-dev\n', self.install(code=1))
         self.assertIn('missing: libfmt-dev\n', self.install('--check', code=1))
-        self.assertRegex(self.install('--package', code=1), 'libjemalloc-dev .*patchelf ninja-build nodejs npm')
+        self.assertRegex(self.install('--package', code=1), 'libjemalloc-dev .*patchelf ninja-build')
 
     def test_only_a_required_package_can_fail_the_installation(self):
         self.debian(without=['libfmt-dev'])
         self.fake('apt-get', '[[ $* != *mold* ]]')
         self.assertIn('going on without mold', self.install())
-        self.assertLessEqual({'libfmt-dev', 'ccache', 'npm'}, set(self.installations()))
+        self.assertLessEqual({'libfmt-dev', 'ccache'}, set(self.installations()))
         self.fake('apt-get', '[[ $* != *libfmt* ]]')
         self.assertIn('apt-get install failed', self.install(code=1))
         self.assertEqual(list((self.folder / 'usr/sbin').iterdir()), [])
@@ -224,7 +298,7 @@ class BuildCaf(System):
 
 class CMakeFiles(System):
     def configure(self, text, *options, code=0):
-        self.write('CMakeLists.txt', f'cmake_minimum_required(VERSION 3.25)\nproject(trial CXX)\n{text}')
+        self.write('CMakeLists.txt', f'cmake_minimum_required(VERSION 4.4)\nproject(trial CXX)\n{text}')
         ended = attempt('cmake', '-G', 'Ninja', '-S', self.folder, '-B', self.folder / 'build', *options,
                         env=os.environ | {'XDG_DATA_HOME': str(self.folder / 'my data')})
         self.assertEqual(ended.returncode, code, ended.stderr)
@@ -246,6 +320,17 @@ class CMakeFiles(System):
         self.assertIn(f'Found CAF: {self.folder}/my data/gossamer/caf/lib/', self.configure(text))
         self.caf('system', '#define CAF_VERSION 1706\n')
         self.assertIn(f'Found CAF: {self.folder}/system/lib/', self.configure(text, '-UCAF_*'))
+
+    def test_the_quickstart_the_packages_and_the_tests_compile_the_product_alike(self):
+        def commands(*options):
+            folder = self.folder / 'build'
+            sh('cmake', '--fresh', '-B', folder, *options, cwd=ROOT, timeout=600)
+            return {one['command'] for one in json.loads((folder / 'compile_commands.json').read_text())}
+
+        options = re.search(r'cmake (--preset \w+) .*?((?: -D\S+)+)', (ROOT / 'deploy/quickstart.sh').read_text()).groups()
+        quickstart = commands(*''.join(options).split())
+        self.assertEqual(commands('--preset', 'package'), quickstart)
+        self.assertLess(quickstart, commands('--preset', 'dev', '-DGOSSAMER_TESTS=OFF'))
 
     def test_jemalloc_is_optional(self):
         self.write('main.cpp', '')

@@ -62,6 +62,12 @@ class Packages(unittest.TestCase):
         self.assertIn('it is for amd64', self.reason(old, 'arm64', '/usr/bin/game'))
         self.assertIn('it lacks /usr/bin/gossamer', self.reason(old))
 
+    def test_a_program_may_use_the_libstdcxx_in_its_package(self):
+        program, runtime = elf(symbols=b'GLIBCXX_3.4.35\0CXXABI_1.3.15\0'), 'usr/lib/gossamer/libstdc++.so.6'
+        for files, lacking in (({}, 'CXXABI_1.3.15, GLIBCXX_3.4.35.'), ({runtime: b'CXXABI_1.3.15\0'}, 'GLIBCXX_3.4.35.')):
+            self.assertIn(f'lacks {lacking}', self.reason(self.deb(files={'usr/bin/gossamer': program, **files})))
+        self.assertEqual(self.reason(self.deb(files={'usr/bin/gossamer': program, runtime: program})), '')
+
     def test_the_architecture_must_be_that_of_the_instances(self):
         for file in (self.archive(machine=183), self.deb(architecture='arm64', files={'usr/bin/gossamer': elf(183)})):
             self.assertIn('it is for arm64, but its name selects amd64', self.reason(file))

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Cross-compiles for arm64 into build/arm64, and runs the unit tests and a chat of official clients under qemu-user.
+# Cross-compiles for arm64, and runs the unit tests and a chat of official clients under qemu-user.
 #
-#   tests/long/arm64.sh [configure|build|test]    all three steps, or only one
+#   tests/long/arm64.sh
 #
-# Needs Debian, and root if the cross compiler or qemu-user is missing. The arm64 libraries are unpacked into the user's cache
-# folder. No binfmt handler is registered, so an arm64 program cannot start another one.
+# It uses the committed files in a fresh Debian sid, which has GCC 16 as a cross compiler, and needs root; see debian.sh.
+# No binfmt handler is registered, so an arm64 program cannot start another one.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 build=$PWD/build/arm64
@@ -20,23 +20,16 @@ failed() {
   die "$1 failed, all of it is in $log"
 }
 
-step_configure() {
-  local release libraries sysroot header
-  if ! command -v aarch64-linux-gnu-g++ > /dev/null || ! command -v qemu-aarch64 > /dev/null; then
-    [[ $(id -u) -eq 0 ]] || die "needs the packages g++-aarch64-linux-gnu and qemu-user"
-    DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 install -y --no-install-recommends --no-remove \
-      g++-aarch64-linux-gnu qemu-user > /dev/null
-  fi
-  # shellcheck source=/dev/null
-  release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-  read -ra libraries <<< "$(deploy/install-deps.sh --libraries)"
-  sysroot=$(tests/deploy/unpacked-root.sh "$release" arm64 "${libraries[@]}" libgtest-dev libgmock-dev libsqlitecpp-dev libsqlite3-dev)
+step_install() {
+  apt-get -qq update || echo "going on with the package lists that debootstrap has fetched"
+  DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
+    g++-aarch64-linux-gnu qemu-user ninja-build pkgconf ccache git > /dev/null
+  sysroot=$(tests/deploy/unpacked-root.sh sid arm64 "${libraries[@]}" libgtest-dev libgmock-dev libsqlitecpp-dev)
+  npm ci --prefix tests/clients --ignore-scripts --no-audit --no-fund > /dev/null
+}
 
-  # On Debian 12, msgpack-cxx cannot be installed beside our Boost. Its headers are the same on all architectures.
-  mkdir -p "$build/msgpack"
-  for header in /usr/{,local/}include/msgpack{,.hpp}; do
-    if [[ -e $header ]]; then ln -sf "$header" "$build/msgpack/"; fi
-  done
+step_configure() {
+  mkdir -p "$build"
   printf '#!/usr/bin/env bash\nexec qemu-aarch64 -cpu cortex-a72 -L %q "$@"\n' "$sysroot" > "$build/emulator"
   chmod +x "$build/emulator"
   cat > "$build/toolchain.cmake" << END
@@ -52,9 +45,7 @@ set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} "$sysroot")
 set(ENV{PKG_CONFIG_LIBDIR} "$sysroot/usr/lib/aarch64-linux-gnu/pkgconfig:$sysroot/usr/share/pkgconfig")
 END
-  # The cross compiler does not find the host's mold.
-  cmake --preset dev -B "$build" --fresh --toolchain "$build/toolchain.cmake" -DGOSSAMER_MOLD=OFF \
-    -DMSGPACK_CXX_INCLUDE_DIR="$build/msgpack" > "$log" 2>&1 || failed cmake
+  cmake --preset dev -B "$build" --fresh --toolchain "$build/toolchain.cmake" > "$log" 2>&1 || failed cmake
 }
 
 step_build() {
@@ -85,12 +76,13 @@ step_test() {
   TEST_SLOWNESS=4 ctest --test-dir "$build" -L '^unit$' --no-tests=error --output-on-failure -j "$(nproc)"
 }
 
-case $* in
-  "") steps=(configure build test) ;;
-  configure | build | test) steps=("$1") ;;
-  *) sed -n '2,7s/^# \{0,1\}//p' tests/long/arm64.sh >&2; exit 2 ;;
-esac
-for step in "${steps[@]}"; do
+if [[ ${1:-} != --inside ]]; then
+  [[ $# -eq 0 ]] || { sed -n '2,7s/^# \{0,1\}//p' tests/long/arm64.sh >&2; exit 2; }
+  read -ra libraries < <(deploy/install-deps.sh --libraries)
+  exec tests/long/debian.sh sid tests/long/arm64.sh --inside "${libraries[@]}"
+fi
+libraries=("${@:2}")
+for step in install configure build test; do
   say "$step"
   "step_$step"
 done

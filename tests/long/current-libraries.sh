@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds gossamer with the newest compiler, CMake and libraries, in a fresh Debian sid: the program as the quickstart does, and
+# Builds gossamer with the newest libraries, in a fresh Debian sid: the program as the quickstart does, and
 # tests/consumer with FetchContent. The program must then pass the suites that need only Python.
 #
 #   tests/long/current-libraries.sh
@@ -10,15 +10,14 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 if [[ ${1:-} != --inside ]]; then
   [[ $# -eq 0 ]] || { sed -n '2,7s/^# \{0,1\}//p' tests/long/current-libraries.sh >&2; exit 2; }
-  # The packages of Boost without a version in their names lead to the newest one.
-  read -ra libraries < <(deploy/install-deps.sh --libraries | sed -E 's/(libboost[a-z-]*)[0-9.]+/\1/g')
+  read -ra libraries < <(deploy/install-deps.sh --libraries)
   exec tests/long/debian.sh sid tests/long/current-libraries.sh --inside "${libraries[@]}"
 fi
 
 apt-get -qq update || echo "going on with the package lists that debootstrap has fetched"
 DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
-  g++ cmake ninja-build pkgconf ccache mold git python3 openssl libmsgpack-cxx-dev "${@:2}" > /dev/null
-dpkg-query -W g++ cmake libmsgpack-cxx-dev "${@:2}"
+  binutils libc6-dev ninja-build pkgconf ccache mold git openssl "${@:2}" > /dev/null
+dpkg-query -W "${@:2}"
 
 deploy/quickstart.sh --build-only
 for name in config commands run; do

@@ -8,8 +8,8 @@
 #
 # Needs root, because it mounts file systems and changes its root folder. It uses its own namespaces, so no mount and no
 # process stays after its end, however it ends. The package sources are those of the host with the name of the given
-# release. Packages and the cache of ccache are kept for the next run. The system is only kept if GOSSAMER_CHROOT names a
-# folder for it. An existing folder is used as it is.
+# release. The host's micromamba installs the tools of deploy/toolchain.sh there. These, the packages and the cache of ccache
+# are kept for the next run. The system is only kept if GOSSAMER_CHROOT names a folder for it. An existing one is used as it is.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -28,6 +28,7 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/gossamer/debian-$release
 root=${GOSSAMER_CHROOT:-$cache/root}
 tree=/srv/gossamer
 home=/srv/builder
+toolchain=/opt/toolchain
 
 # Prints "URI suite components" for every package source of the host that belongs to its release.
 host_sources() {
@@ -41,6 +42,7 @@ host_sources() {
 
 make_system() {
   local mirror
+  command -v micromamba > /dev/null || die "needs micromamba"
   mirror=$(host_sources | awk -v release="$release" '$2 == release && $3 == "main" { print $1; exit }')
   [[ -n $mirror ]] || die "the host has no package source of a Debian release to take $release from"
   if ! command -v debootstrap > /dev/null; then
@@ -48,11 +50,12 @@ make_system() {
     DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends debootstrap > /dev/null
   fi
   say "making a system of $release"
-  mkdir -p "$cache"/{base,packages/partial,ccache}
+  mkdir -p "$cache"/{base,packages/partial,ccache,toolchain}
   debootstrap --variant=minbase --include=ca-certificates --cache-dir="$cache/base" "$release" "$root" "$mirror" > "$cache/log.txt" 2>&1 ||
     { tail -20 "$cache/log.txt" >&2; die "debootstrap failed, all of it is in $cache/log.txt"; }
   host_sources | sed 's/^/deb /' > "$root/etc/apt/sources.list"
   apt-config dump | grep -E '^Acquire::https?::Proxy' > "$root/etc/apt/apt.conf.d/50host" || true
+  cp "$(command -v micromamba)" "$root/usr/local/bin/"
   git clone -q . "$root$tree"
 }
 
@@ -63,7 +66,8 @@ mount_all() {
   mount -t proc proc "$root/proc"
   mount --rbind /dev "$root/dev"
   mount --rbind /sys "$root/sys"
-  mkdir -p "$root$home/.cache/ccache"
+  mkdir -p "$root$home/.cache/ccache" "$root$toolchain"
+  mount --bind "$cache/toolchain" "$root$toolchain"
   mount --bind "$cache/packages" "$root/var/cache/apt/archives"
   mount --bind "$cache/ccache" "$root$home/.cache/ccache"
   cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
@@ -73,10 +77,10 @@ mount_all() {
 
 # Replaces this shell by a command in the tree of the chroot. Use it in a subshell: (enter COMMAND...)
 enter() {
-  exec env -i HOME="$home" TERM=dumb LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+  exec env -i HOME="$home" TERM=dumb LANG=C.UTF-8 PATH=$toolchain/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     ${http_proxy:+http_proxy="$http_proxy"} ${https_proxy:+https_proxy="$https_proxy"} \
     ${registry:+npm_config_registry="$registry"} NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt PIP_CERT=/etc/ssl/host.crt \
-    chroot "$root" bash -c "cd $tree && exec \"\$@\"" bash "$@"
+    MAMBA_SSL_VERIFY=/etc/ssl/host.crt chroot "$root" bash -c "cd $tree && exec \"\$@\"" bash "$@"
 }
 
 free_port() { PYTHONPATH=tests/program python3 -B -c 'from ports import free_ports; print(free_ports(4))'; }
@@ -110,6 +114,7 @@ serve_the_chat() {
 if [[ ${GOSSAMER_IN_NAMESPACE:-} == yes ]]; then
   registry=$(npm config get registry 2> /dev/null || true)
   mount_all
+  (enter deploy/toolchain.sh --install "$toolchain" > /dev/null)
   if [[ $* == --chat ]]; then
     serve_the_chat
   elif [[ $# -gt 0 ]]; then

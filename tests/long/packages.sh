@@ -27,10 +27,13 @@ if [[ ${1:-} == --installed ]]; then
   wait "$server"
   ls -l /usr/bin/gossamer
   [[ $(stat -c %s /usr/bin/gossamer) -lt 20000000 ]]  # no debug information
-  apt-get -qq install -y --no-install-recommends /srv/packages/gossamer-dev_*.deb g++ > /dev/null
+  apt-get -qq install -y --no-install-recommends /srv/packages/gossamer-dev_*.deb > /dev/null
   read -ra flags <<< "$(pkg-config --cflags --libs gossamer)"
-  g++ tests/consumer/main.cpp -o /tmp/consumer "${flags[@]}"
+  g++ -std=c++23 tests/consumer/main.cpp -o /tmp/consumer "${flags[@]}"
   /tmp/consumer
+  # As on a host without the compiler, the package must supply the runtime.
+  umount /opt/toolchain
+  LD_LIBRARY_PATH=/usr/lib/gossamer /tmp/consumer
   echo "the packages work"
   exit
 fi
@@ -44,7 +47,8 @@ cmake --preset package -B build/shared -DBUILD_SHARED_LIBS=ON > /dev/null
 cmake --build build/shared -j "$(deploy/build-jobs.sh)"
 cmake -D way=find_package -D source="$PWD/tests/consumer" -D gossamer_source="$PWD" -D gossamer_build="$PWD/build/shared" \
   -D build="$PWD/build/shared/consumer" -P tests/consumer/use.cmake
-[[ -e build/shared/libgossamer.so.0.8 ]]  # a program notes this name
+version=$(sed -n 's/^project(gossamer VERSION \([0-9]*\.[0-9]*\).*/\1/p' CMakeLists.txt)
+[[ -e build/shared/libgossamer.so.$version ]]  # A program notes this name.
 echo "the shared library works"
 
 GOSSAMER_CHROOT=$(mktemp -d)

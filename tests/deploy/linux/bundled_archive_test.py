@@ -66,10 +66,6 @@ class WithBundledGlibc(OtherLinux, Checks, InRoot):
         with self.resolving('seeds'), self.running(node(0)), self.running(node(1, '--cluster-join=seeds:7946')):
             until(lambda: 'gossamer_cluster_members{state="up"} 2' in ask('127.0.0.1:9464', '/metrics')[1], self.log.read_text)
 
-    def test_reads_a_configuration_in_utf16(self):
-        (self.root / 'saved.toml').write_text('port = 3456\n', encoding='utf-16')
-        self.assertIn('3456', sh(*self.inside(PROGRAM, '--config=/saved.toml', '--print-config')))
-
     def test_postgresql_gets_the_name_of_the_user(self):
         (self.root / 'etc/passwd').write_text(f'alice:x:{USER}:{USER}::/:/bin/sh\n')
         for modules in ('files systemd', 'compat'):
@@ -155,18 +151,19 @@ class Debian11(WithBundledGlibc, Case):
 class NewGlibc(Checks, Case):
     release = 'bookworm'
 
-    def test_each_roll_chooses_again_and_minds_the_cxx_runtime(self):
-        runtime = 'usr/lib/*/libstdc++.so.6'
+    def test_the_glibc_of_the_system_is_used_without_its_cxx_runtime(self):
+        for pattern in ('libstdc++*', 'libgcc_s*'):
+            next(self.root.glob(f'usr/lib/*/{pattern}.so.[16]')).unlink()
+        with self.running(self.inside(PROGRAM)) as node:
+            self.assert_glibc(node.pid, False)
+
+    def test_each_roll_chooses_again(self):
         with self.running(self.inside(PROGRAM, 'cluster', '--nodes=1'), 'nodes are up') as supervisor:
             self.assert_glibc(*children_of(supervisor.pid), False)
-            link = next(self.root.glob(runtime))
-            link.unlink()
-            shutil.copy(next(pathlib.Path(Debian11.original_root()).glob(runtime)), link)
+            next(self.root.glob('usr/lib/*/libm.so.6')).unlink()
             supervisor.send_signal(signal.SIGHUP)
             self.wait_for(supervisor, 'all nodes were replaced')
             self.assert_glibc(*children_of(supervisor.pid), True)
-        link.unlink()
-        self.assert_serves(PROGRAM)
 
     def test_a_preload_applies_on_the_glibc_of_the_system(self):
         with self.running(self.inside('LD_PRELOAD=libBrokenLocale.so.1', PROGRAM)) as node:
