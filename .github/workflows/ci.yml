@@ -21,7 +21,7 @@ concurrency:
 
 jobs:
   tests:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 260
     container:
       image: debian:12
@@ -36,6 +36,8 @@ jobs:
       ARGUMENTS: ${{ inputs.arguments || '--ci' }}
       XDG_CACHE_HOME: /var/cache/tests
       CCACHE_MAXSIZE: 2G
+      # By default, ccache knows a compiler by the time of its file, which each run installs anew.
+      CCACHE_COMPILERCHECK: '%compiler% --version'
       # The second folder records what the linters have passed, and the commits that have passed.
       CACHED_FOLDERS: |
         /var/cache/tests/ccache
@@ -49,37 +51,19 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
 
       # The history selects the linted files and the suites, and the compatibility tests build released commits.
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
 
-      # The suites of tests/node find these versions of Node in PATH, behind the last one.
-      - uses: actions/setup-node@v6
-        if: contains(inputs.arguments, 'node_matrix')
+      - uses: mamba-org/setup-micromamba@v3
         with:
-          node-version: 18
+          init-shell: none
 
-      - uses: actions/setup-node@v6
-        if: contains(inputs.arguments, 'node_matrix')
-        with:
-          node-version: 20
+      - name: Install GCC, CMake, Node.js and Python
+        run: deploy/toolchain.sh --install >> "$GITHUB_PATH"
 
-      - uses: actions/setup-node@v6
-        if: contains(inputs.arguments, 'node_matrix')
-        with:
-          node-version: 22
-
-      - uses: actions/setup-node@v6
-        if: contains(inputs.arguments, 'node_matrix')
-        with:
-          node-version: 24
-
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 26
-
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         id: cache
         with:
           path: ${{ env.CACHED_FOLDERS }}
@@ -98,14 +82,14 @@ jobs:
           read -ra arguments <<< "$ARGUMENTS"
           timeout -k 30 "${MINUTES}m" .ci/run "${arguments[@]}"
 
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: always() && steps.cache.outcome == 'success'
         with:
           path: ${{ env.CACHED_FOLDERS }}
           key: ${{ steps.cache.outputs.cache-primary-key }}
 
       # A run that passes may have the output of a flaky suite.
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: logs${{ env.ARGUMENTS }}-${{ github.run_attempt }}

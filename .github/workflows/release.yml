@@ -23,8 +23,8 @@ jobs:
     strategy:
       matrix:
         include:
-          - {architecture: amd64, runner: ubuntu-24.04}
-          - {architecture: arm64, runner: ubuntu-24.04-arm}
+          - {architecture: amd64, runner: ubuntu-26.04}
+          - {architecture: arm64, runner: ubuntu-26.04-arm}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
     container:
@@ -35,17 +35,13 @@ jobs:
         --init --cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
         --sysctl net.ipv6.conf.all.disable_ipv6=0
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
 
       - name: Check that the tag names the version
         if: github.event_name == 'push'
         run: grep -F "project(gossamer VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
-
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 26
 
       # The archive bundles libraries of the base image, so they must have their security updates.
       - name: Update the system
@@ -55,7 +51,14 @@ jobs:
           sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/debian.sources
           apt-get update
           apt-get upgrade -y
-          apt-get install -y --no-install-recommends curl openssl postgresql python3 redis-server
+          apt-get install -y --no-install-recommends ca-certificates curl openssl postgresql redis-server
+
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+
+      - name: Install GCC, CMake, Node.js and Python
+        run: deploy/toolchain.sh --install >> "$GITHUB_PATH"
 
       - name: Build the packages and the archive
         run: |
@@ -81,16 +84,18 @@ jobs:
           tests/run.sh --list > /dev/null
           tests/long/optimized.sh build/optimized/gateway/gossamer
 
-      # Some bundled libraries are under the LGPL, which requires that their source is offered with them.
+      # Some bundled libraries are under the GPL or the LGPL, which require that their source is offered with them.
+      # The index names a URL for those of GCC, and a source package of Debian for the others.
       - name: Collect the sources of the bundled libraries
         run: |
           mkdir build/sources
           cd build/sources
-          tar -xOf "$GOSSAMER_ARCHIVE" --wildcards '*/licenses/INDEX' | awk '{ print $3 }' | sort -u |
-            xargs apt-get source --download-only
+          tar -xOf "$GOSSAMER_ARCHIVE" --wildcards '*/licenses/INDEX' | awk '{ print $3 }' | sort -u > INDEX
+          grep '^https://' INDEX | xargs curl -sSfL --retry 3 --remote-name-all
+          grep -v '^https://' INDEX | xargs apt-get source --download-only
           tar -cf ../files/library-sources-${{ matrix.architecture }}.tar .
 
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: files-${{ matrix.architecture }}
           path: build/files
@@ -101,18 +106,18 @@ jobs:
     strategy:
       matrix:
         include:
-          - {architecture: amd64, runner: ubuntu-24.04}
-          - {architecture: arm64, runner: ubuntu-24.04-arm}
+          - {architecture: amd64, runner: ubuntu-26.04}
+          - {architecture: arm64, runner: ubuntu-26.04-arm}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     env:
       IMAGE: gossamer:${{ matrix.architecture }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
 
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           name: files-${{ matrix.architecture }}
           path: build/package
@@ -126,7 +131,7 @@ jobs:
           docker stop trial
           docker save -o image.tar "$IMAGE"
 
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ matrix.architecture }}
           path: image.tar
@@ -135,7 +140,7 @@ jobs:
   publish:
     if: github.event_name == 'push'
     needs: [tests, build, image]
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 20
     permissions:
       contents: write
@@ -143,7 +148,7 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
 
       - name: Publish the image
         run: |
