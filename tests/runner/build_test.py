@@ -11,7 +11,7 @@ from pathlib import Path
 from commands import sh
 
 ROOT = Path(__file__).resolve().parents[2]
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 set(CMAKE_UNITY_BUILD ON)

@@ -9,7 +9,6 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
-from unittest import mock
 
 HERE = Path(__file__).resolve().parent
 FILES = {
@@ -49,7 +48,7 @@ def summary(suites, test_filter="", sanitizer=""):
 
 
 def run_summary(suites, test_filter="", sanitizer="", output=""):
-    project = ("cmake_minimum_required(VERSION 3.25)\nproject(sample NONE)\nenable_testing()\n"
+    project = ("cmake_minimum_required(VERSION 4.4)\nproject(sample NONE)\nenable_testing()\n"
                f'set(PROJECT_SOURCE_DIR "{HERE.parents[1]}")\ninclude("{HERE}/suites.cmake")\n{suites}\n')
     with tempfile.TemporaryDirectory() as folder:
         for name, text in {**FILES, "CMakeLists.txt": project, "output.txt": output}.items():
@@ -108,10 +107,9 @@ class Script(unittest.TestCase):
             **{name: (HERE.parents[1] / name).read_text() for name in copied},
             ".gitignore": "build\n",
             "deploy/install-deps.sh": "#!/bin/sh\n",
-            "tests/node/find-node.sh": "#!/bin/sh\nrealpath -e node$1/node\n",
             # The first run of `once NAME COMMAND...` runs the command and fails.
             "once": '#!/bin/sh\necho >> build/$1\n[ $(wc -l < build/$1) -gt 1 ] && exit\nshift\neval "$@"\nexit 1\n',
-            "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(sample NONE)\nenable_testing()\n"
+            "CMakeLists.txt": "cmake_minimum_required(VERSION 4.4)\nproject(sample NONE)\nenable_testing()\n"
                               f"include(tests/runner/suites.cmake)\ngossamer_suite(z COMMAND true TIER full)\n{suites}\n",
         }
         for name, text in files.items():
@@ -200,22 +198,6 @@ class Script(unittest.TestCase):
         self.assertRegex(self.run_script("--full", status=0), r"flaky: a: .*\n  \| by chance\n2 passed, 0 failed")
         self.assertEqual((self.root / "build/asan/flaky/a.txt").read_text(), "by chance\n")
 
-    def test_the_suites_get_node_26_in_the_place_of_an_older_one(self):
-        self.project("gossamer_suite(a COMMAND sh -c [[node > build/version]])")
-
-        def add_node(major):
-            program = self.root / f"node{major}/node"
-            program.parent.mkdir()
-            program.write_text(f"#!/bin/sh\necho v{major}.0.0\n")
-            program.chmod(0o755)
-
-        add_node(18)
-        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.root}/node18:{os.environ['PATH']}"))
-        self.assertIn("the tests need Node 26", self.run_script(status=1))
-        add_node(26)
-        self.run_script(status=0)
-        self.assertEqual((self.root / "build/version").read_text(), "v26.0.0\n")
-
     def test_a_failure_counts_if_its_repeat_is_skipped(self):
         self.project('gossamer_suite(a COMMAND sh -c "./once a true && exit 77")')
         self.assertIn("1 passed, 1 failed, 1 skipped", self.run_script("--full", status=1))
@@ -248,41 +230,40 @@ class Script(unittest.TestCase):
         self.assertEqual(self.runs_of("a"), 3)
 
 
-class Matrix(unittest.TestCase):
+class NodeScripts(unittest.TestCase):
     """The scripts of tests/node, with a PATH that has neither micromamba nor the imaginary Node 99."""
 
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.root / "bin").mkdir()
-        for name in ("bash", "sh", "ctest", "dirname", "flock", "ln", "mkdir", "mktemp", "node", "nproc", "realpath", "rm"):
+        for name in ("bash", "sh", "ctest", "dirname", "flock", "mkdir", "node", "nproc", "realpath", "rm"):
             (self.root / "bin" / name).symlink_to(Path(shutil.which(name)).resolve())
         (self.root / "bin/python3").symlink_to(sys.executable)
-        self.node = self.root / "node"
-        self.node.write_text("#!/bin/sh\necho v99.0.0\n")
-        self.node.chmod(0o755)
 
-    def run_matrix(self, check, status, **variables):
-        """The only suite that the matrix may run is the shell command `check`."""
-        scripts = HERE.parent / "node"
-        (self.root / "CTestTestfile.cmake").write_text(
-            f'add_test(a "{scripts}/with-node.sh" sh -c [[{check}]])\nadd_test(a_control sh -c false)\n'
-            "set_tests_properties(a a_control PROPERTIES LABELS extended)\n")
+    def last_line(self, script, *arguments, status, **variables):
         env = {"PATH": str(self.root / "bin"), "XDG_CACHE_HOME": str(self.root), **variables}
-        done = subprocess.run([scripts / "matrix.sh", self.root, "99", "4.6"], env=env, capture_output=True, text=True)
+        done = subprocess.run([HERE.parent / "node" / script, *arguments], env=env, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return done.stdout.splitlines()[-1]
+        return (done.stdout or done.stderr).splitlines()[-1]
 
-    def test_the_suites_get_the_node_of_a_variable_or_of_the_path_and_the_release(self):
-        check = 'test "$(node --version) $SOCKET_IO_RELEASE" = "v99.0.0 4.6"'
-        for variables in ({"NODE_99": str(self.node)}, {"PATH": f"{self.root}/bin:{self.root}"}):
-            self.assertEqual(self.run_matrix(check, 0, **variables), "1 passed, 0 failed, 0 skipped")
+    def test_the_matrix_passes_the_release_and_fails_with_a_suite(self):
+        (self.root / "CTestTestfile.cmake").write_text(
+            'add_test(a sh -c [[test "$SOCKET_IO_RELEASE" = 4.6]])\nset_tests_properties(a PROPERTIES LABELS extended)\n')
+        self.assertEqual(self.last_line("matrix.sh", self.root, "4.6", status=0), "1 passed, 0 failed, 0 skipped")
+        self.assertEqual(self.last_line("matrix.sh", self.root, "4.7", status=1), "0 passed, 1 failed, 0 skipped")
 
-    def test_a_missing_node_is_a_skip_with_the_remedy_unless_a_suite_fails(self):
-        self.assertRegex(self.run_matrix("node --version", 77), r"^Node 99 is missing: .*NODE_99.* passed on Node v\d")
-        self.assertEqual(self.run_matrix("false", 1), "0 passed, 1 failed, 0 skipped")
+    def test_another_node_comes_from_a_variable_or_from_the_path(self):
+        program = self.root.resolve() / "node"
+        program.write_text("#!/bin/sh\necho v99.0.0\n")
+        program.chmod(0o755)
+        for variables in ({"NODE_99": str(program)}, {"PATH": f"{self.root}/bin:{self.root}"}):
+            self.assertEqual(self.last_line("find-node.sh", "99", status=0, **variables), str(program))
+
+    def test_a_missing_node_is_a_skip_with_the_remedy(self):
+        self.assertRegex(self.last_line("find-node.sh", "99", status=77), r"^Node 99 is missing: .*NODE_99")
 
     def test_a_variable_that_names_another_node_fails(self):
-        self.assertIn("not the program of Node 99", self.run_matrix("true", 1, NODE_99="node"))
+        self.assertIn("not the program of Node 99", self.last_line("find-node.sh", "99", status=1, NODE_99="node"))
 
 
 class Excerpt(unittest.TestCase):

@@ -6,7 +6,7 @@ from pathlib import PurePosixPath
 
 # A suite's rank says why it is selected. The lower ranks get their time first.
 OWN_TEST, DIRECT, INDIRECT = range(3)
-CONTROL_ENDINGS = ("_control", "_of_node")
+CONTROL_ENDING = "_of_node"
 UNMEASURED_SECONDS = 60
 
 
@@ -20,7 +20,7 @@ class Suite:
 
 
 def names_suite(pattern, name):
-    return fnmatchcase(name, pattern) and name.endswith(CONTROL_ENDINGS) == pattern.endswith(CONTROL_ENDINGS)
+    return fnmatchcase(name, pattern) and name.endswith(CONTROL_ENDING) == pattern.endswith(CONTROL_ENDING)
 
 
 def selected_by(path, suites, rules):

@@ -35,18 +35,21 @@ class Table(unittest.TestCase):
                          "these files need a rule in tests/runner/selection.toml")
 
     def test_a_changed_test_selects_itself(self):
-        variants = ("", "_control", "_front_remote", "_front_request")
+        variants = ("", "_front_remote", "_front_request")
         self.assertEqual(self.ranks("tests/node/http.test.mjs"), {f"node_http{variant}": OWN_TEST for variant in variants})
         self.assertEqual(self.ranks("tests/unit/config/fleet_test.cpp"), {"config_test": OWN_TEST})
 
     def test_a_helper_selects_the_suites_of_its_folder(self):
         self.assertEqual(self.ranks("tests/node/lib/any.mjs")["node_cluster_faults"], INDIRECT)
 
-    def test_the_package_selects_no_control_and_a_lock_file_does(self):
-        ranks = self.ranks("gateway/npm_package/register.cjs")
+    def test_only_a_lock_file_selects_the_controls(self):
+        ranks = self.ranks("gateway/npm_package/register.cjs") | self.ranks("gateway/engineio/any.cpp")
         self.assertEqual(ranks["node_http"], DIRECT)
-        self.assertNotIn("node_http_control", ranks)
-        self.assertEqual(self.ranks("tests/node/package-lock.json")["node_http_control"], DIRECT)
+        self.assertEqual([name for name in ranks if name.endswith("_of_node")], [])
+        self.assertIn(DIRECT, [rank for name, rank in self.ranks("tests/node/package-lock.json").items() if "_of_node" in name])
+
+    def test_the_controls_of_node_applications_are_in_no_tier_of_ci(self):
+        self.assertEqual([suite.name for suite in self.suites if suite.name.endswith("_control")], [])
 
     def test_a_public_header_selects_released_programs_and_a_protocol_its_simulation(self):
         self.assertEqual(self.ranks("gateway/include/gossamer/server.hpp")["compat_headers"], DIRECT)

@@ -23,14 +23,13 @@ endif()
 # command or the environment names by $<TARGET_FILE:...>. A core has two slots, because most suites wait more than they
 # compute. Suites with a high COST start first. `tests/run.sh --full` runs the tier extended together with the default one, and
 # then the tier full, whose compilers and simulations would take the CPU from a server under test.
-# If a folder sets the variable suite_launcher, that program runs the commands of its suites and of its subfolders.
 function(gossamer_suite name)
   cmake_parse_arguments(arg "" "TIER;LABEL;TIMEOUT;PROCESSORS;COST" "COMMAND;ENVIRONMENT;NEEDS"
     TIER default TIMEOUT 900 PROCESSORS 1 COST 1 ${ARGN})
   if(NOT name MATCHES "^[a-z0-9_]+$")  # tests/run.sh uses names as regular expressions.
     message(FATAL_ERROR "The name of the suite ${name} must have only small letters, digits and underscores")
   endif()
-  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/runner/filtered.sh ${suite_launcher} ${arg_COMMAND}
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/runner/filtered.sh ${arg_COMMAND}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   if(GOSSAMER_SANITIZE MATCHES thread)
     set(options "suppressions='${PROJECT_SOURCE_DIR}/tests/tsan/suppressions.txt' second_deadlock_stack=1 history_size=5")
