@@ -8,7 +8,3 @@ gossamer_library(gossamer_http)
 target_link_libraries(gossamer_http
     PUBLIC gossamer_base gossamer_lanes
     PRIVATE OpenSSL::SSL ZLIB::ZLIB PkgConfig::brotli)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # std::regex of g++ 12 together with the sanitizers.
-  set_source_files_properties(cors.cpp PROPERTIES COMPILE_OPTIONS -Wno-maybe-uninitialized)
-endif()

@@ -2,9 +2,9 @@
 // it is not copied.
 #include "gossamer/http/response.hpp"
 
-#include <array>
 #include <cstdio>
 #include <ctime>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <utility>
 
@@ -115,16 +115,10 @@ encoded_response encode(const response& answer, const head_context& context) {
 }
 
 std::string http_date(std::int64_t seconds_since_epoch) {
-  static constexpr std::array<const char*, 7> days{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  static constexpr std::array<const char*, 12> months{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                                      "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   const auto time = static_cast<std::time_t>(seconds_since_epoch);
   std::tm parts{};
   if (::gmtime_r(&time, &parts) == nullptr) return {};
-  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT",
-                     days[static_cast<std::size_t>(parts.tm_wday)], parts.tm_mday,
-                     months[static_cast<std::size_t>(parts.tm_mon)], parts.tm_year + 1900,
-                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+  return fmt::format("{:%a, %d %b %Y %T} GMT", parts);  // fmt ignores the global locale.
 }
 
 }  // namespace gossamer::http

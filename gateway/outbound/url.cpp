@@ -28,6 +28,25 @@ bool is_loopback(const std::string& host) {
 
 }  // namespace
 
+std::expected<url_parts, std::string_view> split_url(const std::string& text) {
+  const url_ptr url(curl_url(), &curl_url_cleanup);
+  switch (curl_url_set(url.get(), CURLUPART_URL, text.c_str(),
+                       CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS)) {
+    case CURLUE_OK: break;
+    case CURLUE_BAD_PORT_NUMBER: return std::unexpected("a port is a number from 1 to 65535");
+    case CURLUE_BAD_IPV6: return std::unexpected("only a whole IPv6 address stands in [ and ]");
+    default: return std::unexpected("it has no valid host");
+  }
+  const auto part = [&url](CURLUPart name) { return part_of(url.get(), name); };
+  return url_parts{.scheme = part(CURLUPART_SCHEME),
+                   .has_login = !(part(CURLUPART_USER) + part(CURLUPART_PASSWORD)).empty(),
+                   .host = part(CURLUPART_HOST),
+                   .zone = part(CURLUPART_ZONEID),
+                   .port = part(CURLUPART_PORT),
+                   .path = part(CURLUPART_PATH),
+                   .query = part(CURLUPART_QUERY)};
+}
+
 bool is_url(std::string_view text) {
   const std::string begin = lower_case(text.substr(0, 8));
   return begin.starts_with("http://") || begin == "https://";
@@ -35,15 +54,11 @@ bool is_url(std::string_view text) {
 
 std::optional<std::string> fault_of_url(std::string_view name, const std::string& text,
                                         bool needs_tls) {
-  const url_ptr url(curl_url(), &curl_url_cleanup);
-  if (!is_url(text) || curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0) != CURLUE_OK) {
+  const auto url = split_url(text);
+  if (!is_url(text) || !url)
     return fmt::format("{}: must be a URL as https://example.org/path", name);
-  }
-  if (!(part_of(url.get(), CURLUPART_USER) + part_of(url.get(), CURLUPART_PASSWORD)).empty()) {
-    return fmt::format("{}: must have no user and no password", name);
-  }
-  if (needs_tls && part_of(url.get(), CURLUPART_SCHEME) != "https" &&
-      !is_loopback(lower_case(part_of(url.get(), CURLUPART_HOST)))) {
+  if (url->has_login) return fmt::format("{}: must have no user and no password", name);
+  if (needs_tls && url->scheme != "https" && !is_loopback(lower_case(url->host))) {
     return fmt::format("{}: must be https, except on a loopback address", name);
   }
   return std::nullopt;
@@ -58,8 +73,7 @@ std::string url_for_log(const std::string& text) {
   if (const std::string path = part_of(url.get(), CURLUPART_PATH); path.size() > 1)
     curl_url_set(url.get(), CURLUPART_PATH, path.ends_with('/') ? "/(secret)/" : "/(secret)", 0);
   std::string printable = part_of(url.get(), CURLUPART_URL).substr(0, bytes_max);
-  std::ranges::replace_if(
-      printable, [](char c) { return c <= ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(printable, [](char c) { return c <= ' ' || c > '~'; }, '?');
   return printable;
 }
 

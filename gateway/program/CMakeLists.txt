@@ -26,7 +26,7 @@ add_library(gossamer_config STATIC
   cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)
 set_target_properties(gossamer_config PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_link_libraries(gossamer_config PUBLIC gossamer_backend gossamer_store
-  PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 tomlplusplus::tomlplusplus)
+  PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 CURL::libcurl tomlplusplus::tomlplusplus)
 
 add_subdirectory(npm_child)
 

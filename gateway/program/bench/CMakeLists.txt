@@ -6,4 +6,4 @@ add_library(gossamer_bench STATIC
   server_probe.cpp stamp.cpp tally.cpp test_run.cpp url.cpp worker.cpp)
 set_target_properties(gossamer_bench PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_compile_options(gossamer_bench PRIVATE -Wall -Wextra -Wpedantic -Wshadow=local)
-target_link_libraries(gossamer_bench PUBLIC gossamer_gateway PRIVATE OpenSSL::SSL tomlplusplus::tomlplusplus)
+target_link_libraries(gossamer_bench PUBLIC gossamer_gateway PRIVATE gossamer_outbound OpenSSL::SSL tomlplusplus::tomlplusplus)

@@ -1,7 +1,5 @@
-// Splits the URL of a server under test into its parts, and keeps them as they are written.
-//
-// libcurl's parser would change the requests: it rewrites numeric hosts such as `127.1`, reads the
-// IPv6 zone `%251` as `%1`, and refuses `[127.0.0.1]`.
+// Splits the URL of a server under test into its parts. The path and the query stay as they are
+// written, because they may name variables.
 //
 // Pure.
 #pragma once

@@ -4,18 +4,19 @@
 
 #include "gateway/control/socket_path.hpp"
 #include "gateway/server/environment.hpp"
+#include "runtime/base/check.hpp"
 #include "runtime/base/plain_text.hpp"
-#include "runtime/base/unique_fd.hpp"
 
 #include <algorithm>
-#include <array>
+#include <cerrno>
+#include <curl/curl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <map>
+#include <memory>
 #include <set>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 #include <vector>
 
@@ -33,7 +34,7 @@ bool is_single(const fs::path& socket) {
 
 /// Returns true if only root can have made the folder, as it does for a service of another user.
 bool is_made_by_root(const fs::path& folder) {
-  struct stat parent {};
+  struct stat parent{};
   return ::stat(folder.parent_path().c_str(), &parent) == 0 && parent.st_uid == 0 &&
          (parent.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
@@ -45,60 +46,66 @@ bool is_trusted(uid_t peer, const fs::path& socket) {
          (::geteuid() == 0 && is_made_by_root(socket.parent_path()));
 }
 
-/// Returns the connection, or no descriptor if nobody listens.
-unique_fd connect_to(const fs::path& socket, int timeout_seconds) {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  const control::socket_path path(socket);
-  if (path.text().size() >= sizeof address.sun_path) return {};
-  path.text().copy(address.sun_path, sizeof address.sun_path - 1);
-  unique_fd connection(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!connection) return {};
-  const timeval timeout{timeout_seconds, 0};
-  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
-    (void)::setsockopt(connection.get(), SOL_SOCKET, option, &timeout, sizeof timeout);
-  if (::connect(connection.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
-    return connection;
-  // The socket of a killed server without a cluster is removed, as no later process takes its name.
-  if (errno == ECONNREFUSED && is_single(socket)) (void)::unlink(socket.c_str());
-  return {};
-}
+/// What libcurl's callbacks learn during one request.
+struct control_call {
+  const fs::path& socket;
+  int fd = -1;
+  std::optional<ucred> peer{};  // It is empty until a connection exists.
+  std::string body{};
 
-std::optional<ucred> peer_of(const unique_fd& connection) {
-  ucred peer{};
-  socklen_t size = sizeof peer;
-  if (::getsockopt(connection.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
-    return std::nullopt;
-  return peer;
-}
+  static int on_socket(void* context, curl_socket_t new_fd, curlsocktype) {
+    static_cast<control_call*>(context)->fd = new_fd;
+    return CURL_SOCKOPT_OK;
+  }
+  static int before_sending(void* context, char*, char*, int, int) {
+    auto& self = *static_cast<control_call*>(context);
+    socklen_t size = sizeof(ucred);
+    const bool is_known =
+        ::getsockopt(self.fd, SOL_SOCKET, SO_PEERCRED, &self.peer.emplace(), &size) == 0;
+    return is_known && is_trusted(self.peer->uid, self.socket) ? CURL_PREREQFUNC_OK
+                                                               : CURL_PREREQFUNC_ABORT;
+  }
+  static std::size_t on_body(char* data, std::size_t, std::size_t size, void* context) {
+    static_cast<control_call*>(context)->body.append(data, size);
+    return size;
+  }
+};
 
-/// Sends one HTTP request, and reads until the node closes the connection. Returns nothing if no
-/// node answers.
+/// Sends one HTTP request. Returns nothing if no node answers.
 std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
-  const unique_fd connection = connect_to(socket, request.timeout_seconds);
-  const auto peer = peer_of(connection);
-  if (!peer) return std::nullopt;
-  const int fd = connection.get();
-  std::string answer;
-  if (is_trusted(peer->uid, socket)) {
-    const auto text = fmt::format(
-        "{} {} HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{}",
-        request.method, request.target, request.body.size(), request.body);
-    (void)::send(fd, text.data(), text.size(), MSG_NOSIGNAL);
-    std::array<char, 4096> part{};
-    for (ssize_t size = 0; (size = ::recv(fd, part.data(), part.size(), 0)) > 0;) {
-      answer.append(part.data(), static_cast<std::size_t>(size));
-    }
-  }
-  constexpr std::string_view version = "HTTP/1.1 ";
-  const auto head_end = answer.find("\r\n\r\n");
-  if (!answer.starts_with(version) || head_end == std::string::npos) {
-    if (request.is_repeatable) return std::nullopt;
-    return node_answer{unanswered_status, "the node has not answered, but may still do it\n",
-                       peer->pid, socket};
-  }
-  return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
-                     peer->pid, socket};
+  const control::socket_path path(socket);
+  control_call call{socket};
+  const std::unique_ptr<CURL, void (*)(CURL*)> easy(curl_easy_init(), &curl_easy_cleanup);
+  const auto set = [&easy](CURLoption option, auto value) {
+    GOSSAMER_CHECK(curl_easy_setopt(easy.get(), option, value) == CURLE_OK);
+  };
+  set(CURLOPT_UNIX_SOCKET_PATH, path.text().c_str());
+  set(CURLOPT_URL, "http://node/");
+  set(CURLOPT_PROXY, "");
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_TIMEOUT, long{request.timeout_seconds});
+  set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+  set(CURLOPT_REQUEST_TARGET, request.target.c_str());
+  set(CURLOPT_POSTFIELDS, request.body.data());
+  set(CURLOPT_POSTFIELDSIZE, static_cast<long>(request.body.size()));
+  set(CURLOPT_SOCKOPTFUNCTION, &control_call::on_socket);
+  set(CURLOPT_PREREQFUNCTION, &control_call::before_sending);
+  set(CURLOPT_WRITEFUNCTION, &control_call::on_body);
+  for (const auto option : {CURLOPT_SOCKOPTDATA, CURLOPT_PREREQDATA, CURLOPT_WRITEDATA})
+    set(option, &call);
+  const bool is_answered = curl_easy_perform(easy.get()) == CURLE_OK;
+  const auto number = [&easy](CURLINFO name) {
+    long value = 0;
+    curl_easy_getinfo(easy.get(), name, &value);
+    return static_cast<int>(value);
+  };
+  // The socket of a killed server without a cluster is removed, as no later process takes its name.
+  if (number(CURLINFO_OS_ERRNO) == ECONNREFUSED && is_single(socket))
+    (void)::unlink(socket.c_str());
+  if (!call.peer || (!is_answered && request.is_repeatable)) return std::nullopt;
+  if (!is_answered) call.body = "the node has not answered, but may still do it\n";
+  return node_answer{is_answered ? number(CURLINFO_RESPONSE_CODE) : unanswered_status,
+                     std::move(call.body), call.peer->pid, socket};
 }
 
 /// Finds out what runs at the control sockets. A frozen server costs a second, so each socket is
@@ -156,8 +163,7 @@ void refuse_ambiguity(std::vector<fs::path> sockets, socket_survey& survey) {
 }
 
 /// Removes the sockets of Node applications without a cluster if another server runs, and tells the
-/// user. Up to release 0.5 such an application has no control socket, and a command that reaches
-/// the other server with that release must still reach it.
+/// user.
 void skip_single_applications(std::vector<fs::path>& sockets, socket_survey& survey,
                               bool needs_native_server) {
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
@@ -284,9 +290,7 @@ int print(const node_request& request, const std::optional<node_answer>& answer)
     return 1;
   }
   const bool is_good = answer->status < 300;
-  fmt::print(is_good ? stdout : stderr, "{}{}", is_good ? "" : "gossamer: ",
-             answer->status == 404 && request.method == "POST" ? "the node is of an older release\n"
-                                                               : answer->body);
+  fmt::print(is_good ? stdout : stderr, "{}{}", is_good ? "" : "gossamer: ", answer->body);
   std::fflush(stdout);
   constexpr int bad_request = 400;
   return is_good ? 0 : answer->status == bad_request ? 2 : 1;

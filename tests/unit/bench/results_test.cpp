@@ -15,19 +15,34 @@ using ::testing::Not;
 TEST(Url, HasTheUsualDefaults) {
   EXPECT_EQ(read_url("WSS://[::1]/chat?token=a#x"), (url{true, "::1", 443, "/chat", "token=a"}));
   EXPECT_EQ(read_url("http://host:81?a=/b").text(), "http://host:81/");
-  for (const auto* bad :
-       {"host:80", "ftp://host", "http://", "http://h:0", "http://h:65536",
-        "http://h:", "http://[::1", "http://u:p@h", "http://h/a b", "http://h/?a\r\n"}) {
-    EXPECT_THROW((void)read_url(bad), std::invalid_argument) << bad;
+}
+
+TEST(Url, IsRefusedWithItsCauseAndWithoutItsQuery) {
+  for (const auto& [text, error] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"host:80", "host:80: a URL begins with http:// or https://"},
+           {"ftp://host", "ftp://host: a URL begins with http:// or https://"},
+           {"http:/host", "http:/host: a URL begins with http:// or https://"},
+           {"http://", "http://: it has no valid host"},
+           {"http:///chat", "http:///chat: it has no valid host"},
+           {"http://h:0?token=a", "http://h:0: a port is a number from 1 to 65535"},
+           {"http://h:65536", "http://h:65536: a port is a number from 1 to 65535"},
+           {"http://[::1", "http://[::1: only a whole IPv6 address stands in [ and ]"},
+           {"http://u:p@h", "give a user and a password by --header, not in the URL"},
+           {"http://h/?a\r\n",
+            "http://h/: a URL has no spaces, and only ASCII: encode others with %"}}) {
+    EXPECT_THAT([text] { (void)read_url(text); },
+                ::testing::ThrowsMessage<std::invalid_argument>(::testing::StrEq(error)));
   }
 }
 
-TEST(Url, KeepsItsPartsAsTheyAreWritten) {
-  EXPECT_EQ(read_url("http://127.1:81").authority(), "127.1:81");
-  EXPECT_EQ(read_url("http://[0:0:0:0:0:0:0:1]").authority(), "[0:0:0:0:0:0:0:1]");
-  EXPECT_EQ(read_url("http://[fe80::1%251]").host, "fe80::1%251");
-  EXPECT_EQ(read_url("http://[127.0.0.1]").host, "127.0.0.1");
-  EXPECT_EQ(read_url("ws://h/a/../${client%20}").path, "/a/../${client%20}");
+TEST(Url, KeepsItsPathAndQueryAsTheyAreWritten) {
+  EXPECT_EQ(read_url("ws://h/a/../@${client%20}?b=${run}%2f+"),
+            (url{false, "h", 80, "/a/../@${client%20}", "b=${run}%2f+"}));
+}
+
+TEST(Url, GivesTheResolverTheZoneOfAnAddress) {
+  for (const char* text : {"http://[fe80::1%25lo]", "http://[fe80::1%lo]"})
+    EXPECT_EQ(read_url(text).host, "fe80::1%lo");
 }
 
 TEST(Url, ShowsNoPasswordAfterAMistypedScheme) {

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <locale>
 #include <string>
 #include <vector>
 
@@ -98,6 +99,20 @@ TEST(Response, SendsThePayloadOfASharedFrame) {
 
 TEST(HttpDate, IsImfFixdate) {
   EXPECT_EQ(http_date(784111777), "Sun, 06 Nov 1994 08:49:37 GMT");
+  EXPECT_EQ(http_date(-1), "Wed, 31 Dec 1969 23:59:59 GMT");
+  EXPECT_EQ(http_date(253402300799), "Fri, 31 Dec 9999 23:59:59 GMT");
+}
+
+TEST(HttpDate, IgnoresTheLocale) {
+  struct foreign_names : std::time_put<char> {
+    iter_type do_put(iter_type output, std::ios_base&, char, const std::tm*, char,
+                     char) const override {
+      return *output = '?';
+    }
+  };
+  const std::locale before = std::locale::global(std::locale(std::locale(), new foreign_names));
+  EXPECT_EQ(http_date(0), "Thu, 01 Jan 1970 00:00:00 GMT");
+  std::locale::global(before);
 }
 
 TEST(Percent, DecodesAndEncodes) {
