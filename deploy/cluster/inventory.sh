@@ -39,14 +39,17 @@ add_host() {
   done
 }
 
-# text_of FILE: prints it without byte order marks and with LF between lines, however an editor has saved it.
-text_of() {
-  local bytes decode=(cat)
-  bytes=$(base64 < "$1") || return 1  # a pipe can be read only once, and a variable cannot hold the zeros of UTF-16
-  case $(base64 -d <<< "${bytes:0:4}" | od -An -tx1) in
-    ' ff fe'* | ' fe ff'*) decode=(iconv -f UTF-16 -t UTF-8) ;;
-  esac
-  base64 -d <<< "$bytes" | "${decode[@]}" | tr -d '\0' | LC_ALL=C sed $'s/^\xef\xbb\xbf//; s/\r*$//' | tr '\r' '\n'
+has_utf16_mark() {
+  local LC_ALL=C
+  [[ $1 == $'\xff\xfe'* || $1 == $'\xfe\xff'* ]]
+}
+
+# content_of FILE: prints it without the zero bytes that a variable cannot hold. It fails for a file in UTF-16.
+content_of() {
+  local content
+  content=$(LC_ALL=C tr -d '\0' < "$1") || die "$1: cannot be read"
+  ! has_utf16_mark "$content" || die "$1: begins with a UTF-16 mark: replace its content with the output of iconv -f UTF-16 -t UTF-8 '$1'"
+  printf '%s\n' "$content"
 }
 
 # without_comment LINE: prints it up to the first # that begins a word outside of quotes.
@@ -61,7 +64,7 @@ read_inventory() {
   local text lines line number=0 words i
   [[ -r $1 && ! -d $1 ]] || die "$1: cannot be read"
   inventory=$1
-  text=$(text_of "$1") || die "$1: cannot be read as text: save it as UTF-8"
+  text=$(content_of "$1" | LC_ALL=C sed $'s/^\xef\xbb\xbf//; s/\r*$//' | LC_ALL=C tr '\r' '\n') || exit 1
   mapfile -t lines <<< "$text"
   for line in "${lines[@]}"; do
     number=$((number + 1))

@@ -12,7 +12,8 @@ add_file() {
   if [[ -z ${sum_of[$2]:-} ]]; then
     sum_of[$2]=$(sha256sum < "$2" | cut -d' ' -f1)
     if [[ -f $2.sha256 ]]; then
-      recorded=$(text_of "$2.sha256" | grep -oiE '[0-9a-f]{64}' | head -n 1) || die "$2.sha256: has no sum"
+      recorded=$(content_of "$2.sha256") || exit 1
+      recorded=$(LC_ALL=C grep -oiE '[0-9a-f]{64}' <<< "$recorded" | head -n 1) || die "$2.sha256: has no sum"
       [[ ${recorded,,} == "${sum_of[$2]}" ]] || die "$2: is damaged, because its sum is not the one in $2.sha256"
     fi
   fi

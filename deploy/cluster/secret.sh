@@ -6,14 +6,14 @@ secret_file=${XDG_CONFIG_HOME:-$HOME/.config}/gossamer/secret
 own_secret=
 secret_note=  # A script ends with it, because an operator may believe to have changed the secret.
 
-# It is not read by text_of: a byte order mark may be part of the key of running nodes.
+# The secret keeps its UTF-8 mark and its line ends, which may be part of the key of running nodes.
 read_own_secret() {
   local mode
   [[ -e $secret_file ]] || return 0
   mode=$(stat -L -c %a "$secret_file")
   ((!(8#$mode & 8#004))) || die "$secret_file: others may read it: chmod 600 $secret_file"
   ((!(8#$mode & 8#023))) || die "$secret_file: its group may change it, or others may use it: chmod 600 $secret_file"
-  own_secret=$(< "$secret_file")
+  own_secret=$(content_of "$secret_file") || exit 1
   ((${#own_secret} >= 16)) || die "$secret_file: a secret must have at least 16 bytes"
 }
 
@@ -88,6 +88,8 @@ choose_secret() {
   fi
   if [[ $has_keys == yes ]]; then choose_secret_of_running_nodes; else choose_secret_of_stopped_hosts; fi
   [[ $secret != "$own_secret" ]] || return 0
+  ! has_utf16_mark "$secret" ||
+    fail "the hosts' secret begins with a UTF-16 mark. Put a new one into $secret_file, and run roll.sh --new-secret, or up.sh if all hosts are down"
   say "using the hosts' secret${own_secret:+, which differs from $secret_file}"
   [[ -z $own_secret ]] || secret_note="the cluster does not use $secret_file. To change to that secret, run roll.sh --new-secret"
 }

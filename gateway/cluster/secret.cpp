@@ -18,9 +18,9 @@ namespace gossamer::detail {
 namespace {
 
 /// A secret that is long enough only with its blanks keeps them.
-std::string secret_in(std::string_view saved, std::string_view with_blanks) {
-  std::string secret(stripped(plain_text(saved)));
-  return secret.size() < links::secret_bytes_min ? std::string(with_blanks) : secret;
+std::string secret_in(std::string_view text, std::string_view with_blanks) {
+  const std::string_view secret = stripped(text);
+  return std::string(secret.size() < links::secret_bytes_min ? with_blanks : secret);
 }
 
 std::string random_secret() {
@@ -45,12 +45,18 @@ error_code publish_secret(const std::string& path, std::string_view secret) {
 
 }  // namespace
 
-std::string secret_in_option(std::string_view text) {
-  return secret_in(text, text);
+net::checked<std::string> secret_in_option(std::string_view value) {
+  const auto text = plain_text(value);
+  if (!text) return net::setup_error{"cluster.secret: " + text.error()};
+  return {boost::system::in_place_value, secret_in(*text, value)};
 }
 
-std::string secret_in_file(std::string_view content) {
-  return secret_in(content, content.substr(0, content.find_last_not_of(" \t\r\n") + 1));
+net::checked<std::string> secret_in_file(std::string_view content, const std::string& path) {
+  const auto text = plain_text(content, path);
+  if (!text)
+    return net::setup_error{(path.empty() ? "the standard input" : path) + ": " + text.error()};
+  return {boost::system::in_place_value,
+          secret_in(*text, content.substr(0, content.find_last_not_of(" \t\r\n") + 1))};
 }
 
 net::checked<std::string> read_secret(const std::string& path) {
@@ -58,16 +64,16 @@ net::checked<std::string> read_secret(const std::string& path) {
   if (!text) {
     return net::setup_error{fmt::format("{}: {}", path, text.error().message()), text.error()};
   }
-  auto secret = secret_in_file(*text);
-  if (secret.size() >= links::secret_bytes_min) return {boost::system::in_place_value, secret};
+  auto secret = secret_in_file(*text, path);
+  if (!secret || secret->size() >= links::secret_bytes_min) return secret;
   return net::setup_error{fmt::format("{}: must have a secret of at least {} bytes, but has {}",
-                                      path, links::secret_bytes_min, secret.size())};
+                                      path, links::secret_bytes_min, secret->size())};
 }
 
 net::checked<std::string> own_secret_file(const std::string& folder,
                                           std::string_view known_secret) {
   const std::string path = folder + "/secret";
-  struct stat status {};
+  struct stat status{};
   if (::lstat(path.c_str(), &status) != 0) {
     error_code error =
         publish_secret(path, known_secret.empty() ? random_secret() : std::string(known_secret));

@@ -1,4 +1,4 @@
-// Reads the secret of a cluster so that all nodes get the same text, whatever encoding or
+// Reads the secret of a cluster so that all nodes get the same bytes, whatever UTF-8 mark or
 // surrounding white space an editor has saved it with. Makes a secret if the operator gives none.
 //
 // Errors: a sentence for the operator, which names the file or folder.
@@ -17,14 +17,16 @@ namespace gossamer::detail {
 
 inline constexpr std::size_t secret_file_bytes_max = 4096;
 
-/// Returns the secret in the text of an option or an environment variable: in UTF-8, without a byte
-/// order mark and white space around it. Pure.
-[[nodiscard]] std::string secret_in_option(std::string_view text);
-/// Returns the secret in the content of a file. Pure.
-[[nodiscard]] std::string secret_in_file(std::string_view content);
+/// Returns the secret in the value of an option or an environment variable, which is its bytes
+/// without a UTF-8 mark and white space around them. Pure.
+/// Errors: it begins with a UTF-16 mark. Its bytes would give another key than the operator means.
+[[nodiscard]] net::checked<std::string> secret_in_option(std::string_view value);
+/// Does the same for the content of a file. An empty `path` stands for the standard input.
+[[nodiscard]] net::checked<std::string> secret_in_file(std::string_view content,
+                                                       const std::string& path);
 
 /// Reads the secret from a file.
-/// Errors: the file cannot be read, or its secret is too short.
+/// Errors: the file cannot be read or has a UTF-16 mark, or its secret is too short.
 [[nodiscard]] net::checked<std::string> read_secret(const std::string& path);
 
 /// Returns the path of the file `secret` in a folder that only this user can change. If the file is

@@ -3,6 +3,7 @@
 #include "gateway/cluster/terms.hpp"
 
 #include "runtime/base/plain_text.hpp"
+#include "runtime/base/small_file.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 
 #include <fmt/format.h>
@@ -29,7 +30,11 @@ bool is_local(const std::string& listen) {
 std::optional<setup_error> add_keys(const cluster_options& options,
                                     node::cluster_settings& settings) {
   std::vector<std::string> secrets;
-  if (!options.secret.empty()) secrets.push_back(secret_in_option(options.secret));
+  if (!options.secret.empty()) {
+    const auto secret = secret_in_option(options.secret);
+    if (!secret) return secret.error();
+    secrets.push_back(*secret);
+  }
   auto files = options.key_files;
   if (!options.secret_file.empty()) files.insert(files.begin(), options.secret_file);
   for (const std::string& file : files) {
@@ -107,8 +112,13 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options,
   }
   settings.advertise = options.advertise;
   settings.label = options.label;
-  for (const std::string& seed : options.join)
+  for (const std::string& seed : options.join) {
     settings.join.push_back(*discovery::parse_seed_source(seed));
+    // A missing file may still appear. With one in UTF-16 the node would never find its seeds.
+    const auto* file = std::get_if<discovery::seed_file>(&settings.join.back().location);
+    if (file == nullptr) continue;
+    if (auto fault = utf16_fault_of(file->path)) return setup_error{std::move(*fault)};
+  }
   settings.state_dir = options.state_dir;
   settings.timing = timing_of(options.profile);
   settings.lane_dead = options.lane_dead;

@@ -12,6 +12,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/openssl_errors.hpp"
 #include "runtime/base/release_memory.hpp"
+#include "runtime/base/small_file.hpp"
 
 #include <algorithm>
 #include <array>
@@ -274,6 +275,10 @@ void set_up(SSL_CTX* context) {
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
 }
 
+std::string problem_with(const std::string& file) {
+  return utf16_fault_of(file).value_or(file + ": " + last_error_text());
+}
+
 // Makes the context for one certificate. On failure, returns null and sets `problem`.
 context_ptr load(const tls_certificate& certificate, const std::string& ciphers,
                  std::string& problem) {
@@ -285,11 +290,11 @@ context_ptr load(const tls_certificate& certificate, const std::string& ciphers,
     problem = "ciphers: " + last_error_text();
   } else if (SSL_CTX_use_certificate_chain_file(ssl_context.get(),
                                                 certificate.chain_file.c_str()) != 1) {
-    problem = certificate.chain_file + ": " + last_error_text();
+    problem = problem_with(certificate.chain_file);
   } else if (SSL_CTX_use_PrivateKey_file(ssl_context.get(), certificate.key_file.c_str(),
                                          SSL_FILETYPE_PEM) != 1 ||
              SSL_CTX_check_private_key(ssl_context.get()) != 1) {
-    problem = certificate.key_file + ": " + last_error_text();
+    problem = problem_with(certificate.key_file);
   } else {
     return ssl_context;
   }

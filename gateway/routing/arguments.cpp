@@ -7,6 +7,7 @@
 #include "gateway/routing/dispatch.hpp"
 #include "gateway/transport/handshake.hpp"
 #include "gossamer/json_string.hpp"
+#include "runtime/base/plain_text.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/base/utf8.hpp"
 
@@ -70,9 +71,7 @@ void read_json_body(const routed_request& incoming, void* output,
   if (body.empty() && type.may_be_missing) return;
   if (!has_json_type(incoming.raw()))
     throw error(415, "expected Content-Type: application/json, in UTF-8");
-  // A client may send a file that begins with a byte order mark.
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  if (body.starts_with(byte_order_mark)) body.remove_prefix(byte_order_mark.size());
+  body = without_utf8_mark(body);  // A client may send a file.
   if (!is_utf8(body) || !is_json(body)) {
     throw_bad_field(
         "body",

@@ -102,8 +102,7 @@ class planner {
   }
 
   // Adds the steps of a layer if its pattern matches. A parameter that cannot be decoded gives 400,
-  // except in a route of the outermost router: programs for earlier releases expect its raw text
-  // there.
+  // except in a route of the outermost router: such a route gets the raw text.
   void try_layer(const layer& candidate, std::string_view rest, visit_state& state) {
     const bool is_outermost_route = state.scope == 0 && candidate.is_route;
     const auto rules = rules_for(candidate, state.settings, state.scope == 0);
@@ -203,8 +202,7 @@ class planner {
   }
 
   // True if the path has an unusual spelling that may have bypassed a middleware or route on its
-  // way to a mounted handler. Without such functions, files are served under every spelling, as
-  // earlier releases serve them.
+  // way to a mounted handler. Without such functions, files are served under every spelling.
   [[nodiscard]] bool may_skip_a_guard(const visit_state& state) const {
     const auto canonical = canonical_path(plan_.path);
     if (canonical == plan_.path) return false;

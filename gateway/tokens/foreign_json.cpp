@@ -10,12 +10,10 @@
 
 namespace gossamer::tokens {
 
-constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-
 std::string_view bare_text(std::string_view text) {
   // PHP prints a byte order mark for each included file that has one, so there may be several.
-  for (text = stripped(text); text.starts_with(byte_order_mark);)
-    text = stripped(text.substr(byte_order_mark.size()));
+  for (text = stripped(text); without_utf8_mark(text).size() != text.size();)
+    text = stripped(without_utf8_mark(text));
   return text;
 }
 
@@ -40,7 +38,7 @@ bool take_empty_array(json_reader& reader) {
 }
 
 std::string place_of_fault(std::string_view text) {
-  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  text = without_utf8_mark(text);
   const std::string_view bare = bare_text(text);
   if (bare.empty()) return ": it is empty";
   std::size_t offset = bare.starts_with('{') ? socketio::json_fault_offset(bare) : 0;

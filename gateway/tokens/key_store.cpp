@@ -121,7 +121,9 @@ std::string key_store::download() {
   }
   if (answer->status == 0) throw std::runtime_error(answer->problem);
   if (answer->status != 200) throw std::runtime_error(answer->status_text());
-  return plain_text(answer->body);
+  const auto text = plain_text(answer->body);
+  if (!text) throw std::runtime_error("the answer " + text.error());
+  return std::string(*text);
 }
 
 }  // namespace gossamer::tokens

@@ -95,7 +95,7 @@ class field_reader {
   reader reader_;
 };
 
-/// Reads or writes the last fields of a message, which an older release leaves out.
+/// Reads or writes the last fields of a message or a stored record, which may be missing.
 template <class Io, class... Ts>
 void later_fields(Io& io, Ts&... values) {
   if constexpr (std::same_as<Io, field_reader>) {

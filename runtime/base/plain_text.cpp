@@ -1,42 +1,18 @@
-// Evens out the encodings and line ends of text files that people have saved on other systems.
+// Refuses text in UTF-16, and evens out the line ends of files that people have saved elsewhere.
 #include "runtime/base/plain_text.hpp"
 
-#include <locale>
-#include <optional>
+#include <fmt/format.h>
 
 namespace gossamer {
-namespace {
 
-// This avoids iconv, which loads a module of glibc that gossamer's relocatable archive does not
-// find on other systems.
-std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
-  if (bytes.size() % 2 != 0) return std::nullopt;
-  std::u16string units;
-  for (std::size_t i = 0; i < bytes.size(); i += 2) {
-    const auto high = static_cast<unsigned char>(bytes[is_big_endian ? i : i + 1]);
-    const auto low = static_cast<unsigned char>(bytes[is_big_endian ? i + 1 : i]);
-    units += static_cast<char16_t>(high << 8 | low);
-  }
-  std::u8string text(3 * units.size(), u8'\0');
-  std::mbstate_t state{};
-  const char16_t* const units_end = units.data() + units.size();
-  const char16_t* read_end = nullptr;
-  char8_t* text_end = nullptr;
-  std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic())
-      .out(state, units.data(), units_end, read_end, text.data(), text.data() + text.size(),
-           text_end);
-  if (read_end != units_end) return std::nullopt;
-  return std::string(text.data(), text_end);
-}
-
-}  // namespace
-
-std::string plain_text(std::string_view content) {
-  constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
-  if (content.starts_with(utf8_mark)) return std::string(content.substr(utf8_mark.size()));
-  std::string original(content);
-  if (!content.starts_with("\xff\xfe") && !content.starts_with("\xfe\xff")) return original;
-  return from_utf16(content.substr(2), content.front() == '\xfe').value_or(original);
+std::expected<std::string_view, std::string> plain_text(std::string_view content,
+                                                        std::string_view path) {
+  if (!content.starts_with("\xff\xfe") && !content.starts_with("\xfe\xff"))
+    return without_utf8_mark(content);
+  return std::unexpected(
+      fmt::format("begins with a UTF-16 mark: replace its content with the output of iconv -f "
+                  "UTF-16 -t UTF-8{}",
+                  path.empty() ? "" : fmt::format(" '{}'", path)));
 }
 
 std::vector<std::string> with_other_line_ends(std::string_view text) {

@@ -61,7 +61,7 @@ result<void> write_new(const std::string& path, std::string_view content) {
 
 result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
   const unique_fd file = open_file(path, O_RDONLY | O_NONBLOCK);
-  struct stat status {};
+  struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0) return last_error();
   if (!S_ISREG(status.st_mode)) return make_error_code(boost::system::errc::invalid_argument);
   return read_to_end(file.get(), bytes_max, static_cast<std::size_t>(status.st_size));
@@ -75,9 +75,21 @@ result<std::string> read_whole_file(const std::string& path, std::size_t bytes_m
 
 std::string read_text_file(const std::string& path) {
   const auto content = read_whole_file(path, text_file_bytes_max);
-  if (content) return plain_text(*content);
-  const bool is_large = content.error() == boost::system::errc::file_too_large;
-  throw std::runtime_error(is_large ? "is larger than 1 MiB" : content.error().message());
+  if (!content) {
+    const bool is_large = content.error() == boost::system::errc::file_too_large;
+    throw std::runtime_error(is_large ? "is larger than 1 MiB" : content.error().message());
+  }
+  const auto text = plain_text(*content, path);
+  if (!text) throw std::runtime_error(text.error());
+  return std::string(*text);
+}
+
+std::optional<std::string> utf16_fault_of(const std::string& path) {
+  const auto content = read_small_file(path, text_file_bytes_max);
+  if (!content) return std::nullopt;
+  const auto text = plain_text(*content, path);
+  if (text) return std::nullopt;
+  return path + ": " + text.error();
 }
 
 result<void> replace_file(const std::string& path, std::string_view content) {
@@ -92,7 +104,7 @@ result<void> replace_file(const std::string& path, std::string_view content) {
 
 // Hashes a file's metadata, so that a caller can notice a change. A missing file gives 0.
 std::size_t file_stamp(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return 0;
   std::size_t stamp = 1;
   for (const auto part :

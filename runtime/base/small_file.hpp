@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,9 +23,12 @@ namespace gossamer {
     const std::string& path, std::size_t bytes_max = std::numeric_limits<std::size_t>::max());
 
 inline constexpr std::size_t text_file_bytes_max = std::size_t{1} << 20U;
-/// Reads a file or a pipe, and converts it with `plain_text`.
+/// Reads a file or a pipe, and returns its `plain_text`.
 /// Errors: throws std::runtime_error with the reason.
 [[nodiscard]] std::string read_text_file(const std::string& path);
+/// Returns the file's name and the error of `plain_text` if the file is in UTF-16. It is for files
+/// whose reader tolerates or cannot explain that, so it ignores all other faults.
+[[nodiscard]] std::optional<std::string> utf16_fault_of(const std::string& path);
 
 /// Replaces the content of a file, or makes the file. After a crash the file has either the old
 /// content or the new one. Returns when the content is on disk, which may take seconds.

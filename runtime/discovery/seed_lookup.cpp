@@ -15,7 +15,7 @@ namespace {
 seed_list read_seed_file(const std::string& path) {
   const auto content = read_small_file(path, seed_lookup::file_bytes_max);
   if (!content) return {.fault = content.error().message()};
-  return read_seeds(*content);
+  return read_seeds(*content, path);
 }
 
 }  // namespace

@@ -153,8 +153,7 @@ bool can_be_seed(const address& endpoint) {
 
 std::string excerpt(std::string_view text) {
   std::string output(text.substr(0, shown_bytes_max));
-  std::replace_if(
-      output.begin(), output.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::replace_if(output.begin(), output.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   if (text.size() > shown_bytes_max) output += "...";
   return output;
 }
@@ -185,9 +184,10 @@ checked<seed_source> parse_seed_source(std::string_view text) {
   return source;
 }
 
-seed_list read_seeds(std::string_view content) {
-  const std::string plain = plain_text(content);
-  std::string_view text = plain;
+seed_list read_seeds(std::string_view content, std::string_view path) {
+  const auto plain = plain_text(content, path);
+  if (!plain) return {.fault = plain.error()};
+  std::string_view text = *plain;
   seed_list seeds;
   for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const auto end = std::min(text.find('\n'), text.size());

@@ -59,7 +59,8 @@ struct seed_list {
   std::vector<dns_name> names{};
   std::string fault{};  // Why an entry was ignored; empty if none was.
 };
-[[nodiscard]] seed_list read_seeds(std::string_view content);
+/// `path` is the file that a fault names. It is empty for the output of a program.
+[[nodiscard]] seed_list read_seeds(std::string_view content, std::string_view path = {});
 
 /// The result of asking one source. It may have both addresses and a fault.
 struct seed_answer {

@@ -299,7 +299,7 @@ scene('files hold several secrets, as editors save them', async (stage) => {
   const [older, key] = ['o'.repeat(32), 'k'.repeat(32)];
   const [auth_secret_file, api_key_file] = ['auth', 'api'].map((name) => path.join(stage.folder, name));
   fs.writeFileSync(auth_secret_file, `\ufeff${secrets.auth}\r\n\r\n${older} \r\n`);
-  fs.writeFileSync(api_key_file, Buffer.from(`\ufeff${key}\r\n`, 'utf16le'));
+  fs.writeFileSync(api_key_file, `\ufeff${key}\r\n`);
   const node = await stage.start({ auth_secret: undefined, auth_secret_file, api_key_file });
   for (const one of [secrets.auth, older])
     assert.equal(await stage.attempt(node, { token: await sign({ sub: '1' }, Buffer.from(one)) }), true);

@@ -262,8 +262,7 @@ scene('a PEM file has keys, certificates and chains, as editors save them', asyn
     ...[root, middle].map((key) => ({ ...order(key, 'ES256'), expected: invalid })),
   ]);
   const crlf = text.replaceAll('\n', '\r\n');
-  const utf16 = () => Buffer.from(bom + crlf, 'utf16le');
-  for (const [name, content] of Object.entries({ lf: text.trim(), crlf, bom: bom + text, le: utf16(), be: utf16().swap16() })) {
+  for (const [name, content] of Object.entries({ lf: text.trim(), crlf, bom: bom + text })) {
     const auth_jwks = stage.file(`${name}.pem`, content);
     const node = await stage.startAlone({ auth_secret: undefined, auth_jwks, auth_audience: 'shop', cluster_name: name });
     await assertResults(stage, node, signed);

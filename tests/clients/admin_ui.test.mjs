@@ -348,7 +348,7 @@ describe('the Admin UI', { concurrency: 3 }, () => {
   });
 
   scene('reads a password file as editors write it', async (stage) => {
-    for (const content of [password, `\ufeff ${password}\r\n\r\n`, Buffer.from(`\ufeff${password}\r\n`, 'utf16le')]) {
+    for (const content of [password, `\ufeff ${password}\r\n\r\n`]) {
       const node = await stage.startAlone({ admin_ui_password_file: stage.file('password', content) });
       assert.equal(await stage.attempt(adminOf(node), credentials), true);
     }

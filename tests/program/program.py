@@ -86,6 +86,11 @@ def run(*arguments, given=None, **variables):
     return ended
 
 
+def utf16_refusal(file):
+    """Returns what the program and the scripts say about a file with a UTF-16 mark."""
+    return f"{file}: begins with a UTF-16 mark: replace its content with the output of iconv -f UTF-16 -t UTF-8 '{file}'"
+
+
 def get(port, target, host='127.0.0.1'):
     """Returns the status and the body of a GET. The status is 0 if no server answers."""
     connection = http.client.HTTPConnection(host, port, timeout=PATIENCE_S)

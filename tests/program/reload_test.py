@@ -49,6 +49,12 @@ def half_written(file, content):
     return complete
 
 
+def in_utf16(file, content):
+    """Replaces the file by one in UTF-16, and returns a function that converts it."""
+    replace(file, content.decode().encode('utf-16'))
+    return lambda: replace(file, content)
+
+
 def served_certificate(node):
     return ssl.get_server_certificate(('127.0.0.1', urlsplit(node.urls[0]).port)).encode()
 
@@ -125,7 +131,7 @@ class Reloads(Case):
     def test_a_key_set(self):
         (old_keys, old_token), (new_keys, new_token) = self.issuer('old'), self.issuer('new')
         nodes = []
-        for damage in (unreadable, half_written):
+        for damage in (unreadable, half_written, in_utf16):
             file = self.folder / damage.__name__
             replace(file, old_keys)
             node = self.backend(file)

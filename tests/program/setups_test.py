@@ -6,7 +6,8 @@ import signal
 import subprocess
 import unittest
 
-from program import PATIENCE_S, POLLING, Case, Process, Running, environment, get, path, run, use_own_network, wait_until
+from program import (PATIENCE_S, POLLING, Case, Process, Running, environment, get, path, run, use_own_network, utf16_refusal,
+                     wait_until)
 
 SECRET = 'a secret that the hosts of this test share'
 
@@ -39,7 +40,7 @@ class Hosts(Case):
         saved = self.file('saved', '\ufeff' + SECRET + '\r\n\r\n')
         config = self.folder / 'gossamer.toml'
         config.write_text(f'# hosts\r\n\r\ncluster_join = ["127.0.0.2"]\r\ncluster_secret_file = "{saved}"\r\n',
-                          encoding='utf-16')
+                          encoding='utf-8-sig')
         hosts = [self.host(2, '--secret-file', mounted, GOSSAMER_FLAGS='--nodes=2'),
                  self.host(3, GOSSAMER_CLUSTER_JOIN='127.0.0.2, 127.0.0.4\n', GOSSAMER_CLUSTER_SECRET=SECRET + '\n'),
                  self.host(4, '--', '--config', str(config))]
@@ -81,6 +82,51 @@ class Settings(Case):
         self.assertIn('10.0.0.0/33', self.refused('--trusted-proxies=10.0.0.0/33'))
         self.assertIn('rediss://', self.refused('--redis=redis://127.0.0.1', f'--redis-ca-file={missing}'))
         self.assertIn('No such file', self.refused('--redis=rediss://127.0.0.1', f'--redis-ca-file={missing}'))
+
+
+class Utf16(Case):
+    def saved(self, text):
+        file = self.folder / 'saved on Windows'
+        file.write_text(text, encoding='utf-16')
+        file.chmod(0o600)
+        return file
+
+    def test_is_refused_by_a_start_and_by_a_check(self):
+        file = self.saved(SECRET)
+        start = ('--port=0', '--ops-listen=', '--lanes=1', '--cluster-listen=127.0.0.1:0')
+        backend = ('--app=backend', '--auth-anonymous', '--auth-audience=shop')
+        for flags in ((f'--config={file}',), (f'--cluster-secret-file={file}',), (f'--cluster-join=file:{file}',),
+                      (f'--cluster-secret={SECRET}', f'--cluster-key-files={file}'), (f'--store-file={file}',),
+                      (f'--admin-ui-password-file={file}',), (f'--tls-cert={file}', f'--tls-key={file}'),
+                      (*backend, f'--auth-secret-file={file}'), (*backend, f'--api-key-file={file}'),
+                      (*backend, f'--auth-jwks={file}')):
+            for command in (start, ('cluster', '--check', '--')):
+                with self.subTest(command=command, flags=flags):
+                    ended = run(*command, *flags, XDG_RUNTIME_DIR=str(self.folder))
+                    self.assertIn(ended.returncode, (1, 2))
+                    self.assertEqual(ended.stdout, '')
+                    self.assertIn(f"iconv -f UTF-16 -t UTF-8 '{file}'", ended.stderr)
+
+    def test_is_refused_by_the_commands(self):
+        file = self.saved(SECRET)
+        for arguments, code in ((('cluster', '--check', f'--secret-file={file}', '--', '/bin/true'), 1),
+                                (('doctor', f'--secret-file={file}'), 2), (('keyring', 'install', f'--file={file}'), 2),
+                                (('bench', str(file), 'http://127.0.0.1:1'), 2)):
+            self.assertIn(utf16_refusal(file), self.refused(*arguments, code=code, XDG_RUNTIME_DIR=str(self.folder)))
+
+    def test_stops_a_reload_before_any_node_until_the_file_is_converted(self):
+        config = self.file('saved on Windows', 'lanes = 1\ndrain_delay = 0\n')
+        host = Process([path(), 'cluster', '--nodes=1', '--', '--config', config],
+                       {'RUNTIME_DIRECTORY': str(self.folder / 'run')}, stderr=subprocess.STDOUT)
+        self.addCleanup(host.stop)
+        host.prints('nodes are up')
+        file = self.saved('lanes = 1\r\ndrain_delay = 0\r\n')
+        host.process.send_signal(signal.SIGHUP)
+        host.prints('UTF-16 mark')
+        self.assertRegex(host.output(), 'no node is replaced.*' + re.escape(utf16_refusal(file)))
+        file.write_bytes(subprocess.check_output(['iconv', '-f', 'UTF-16', '-t', 'UTF-8', file]))
+        host.process.send_signal(signal.SIGHUP)
+        host.prints('all nodes were replaced')
 
 
 class Nodes(Case):

@@ -234,8 +234,10 @@ std::string request_text(std::string form, std::size_t client, std::uint32_t run
 }
 
 script read_script(std::string_view text, const std::string& file_name) {
+  const auto plain = plain_text(text, file_name);
+  if (!plain) throw std::invalid_argument(file_name + ": " + plain.error());
   try {
-    return script_reader(file_name).read(toml::parse(plain_text(text), file_name));
+    return script_reader(file_name).read(toml::parse(*plain, file_name));
   } catch (const toml::parse_error& error) {
     throw std::invalid_argument(
         fmt::format("{}:{}: {}", file_name, error.source().begin.line, error.description()));

@@ -18,6 +18,7 @@
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gossamer/http/peer_address.hpp"
+#include "runtime/base/small_file.hpp"
 #include "runtime/discovery/seed_source.hpp"
 #include "runtime/net/ip_socket.hpp"
 #include "runtime/sync/line_output.hpp"
@@ -215,6 +216,8 @@ void choose_secret(launch_options& options, const std::string& folder) {
     if (const auto problem = supervisor::check_secret_file(options.secret_file)) {
       throw std::runtime_error(problem->text);
     }
+    // A program of one's own cannot be asked to check its files.
+    if (const auto fault = utf16_fault_of(options.secret_file)) throw std::runtime_error(*fault);
   } else if (!options.has_secret) {
     const auto file = detail::own_secret_file(folder);
     if (!file) throw std::runtime_error(file.error().text);

@@ -43,10 +43,12 @@ bool is_too_old(const boost::json::value& version, const compat_row& row) {
 boost::json::object read_object(const std::string& path) {
   const auto text = read_whole_file(path);
   if (!text) throw std::invalid_argument(path + ": cannot be read");
+  const auto plain = plain_text(*text, path);
+  if (!plain) throw std::invalid_argument(path + ": " + plain.error());
   boost::system::error_code error;
   boost::json::parse_options as_in_javascript;
   as_in_javascript.allow_comments = as_in_javascript.allow_trailing_commas = true;
-  const auto document = boost::json::parse(plain_text(*text), error, {}, as_in_javascript);
+  const auto document = boost::json::parse(*plain, error, {}, as_in_javascript);
   if (error || !document.is_object()) throw std::invalid_argument(path + ": is no JSON object");
   return document.get_object();
 }

@@ -108,7 +108,7 @@ std::optional<std::string> installed_socket_io(const std::filesystem::path& star
   const auto text = read_small_file(*folder / "package.json", text_file_bytes_max);
   if (!text) return std::nullopt;
   boost::system::error_code error;
-  const auto manifest = boost::json::parse(plain_text(*text), error);
+  const auto manifest = boost::json::parse(without_utf8_mark(*text), error);
   return string_at(&manifest, "version");
 }
 

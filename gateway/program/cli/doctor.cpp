@@ -258,7 +258,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
       throw std::invalid_argument(
           fmt::format("--secret-file {}: {}", secret_file, content.error().message()));
     }
-    facts.secret = detail::secret_in_file(*content);
+    facts.secret = detail::secret_in_file(*content, secret_file).value();
   }
   const auto answer = pid == 0 ? ask_node(node, folder, "/members?json=1") : std::nullopt;
   if (pid == 0 && !answer && app.count("--node") + app.count("--dir") != 0) {

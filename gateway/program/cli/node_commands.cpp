@@ -55,7 +55,7 @@ std::optional<std::string> secret_from(const std::string& file) {
                                        ? std::string(std::istreambuf_iterator<char>(std::cin), {})
                                        : read_whole_file(file);
   if (!text) return std::nullopt;
-  return detail::secret_in_file(*text);
+  return detail::secret_in_file(*text, file).value();
 }
 
 int change_keys(node_request request, const std::string& action, const std::string& file) {

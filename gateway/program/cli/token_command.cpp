@@ -72,7 +72,10 @@ int explain_token(std::string text, const backend::settings& settings) {
   if (!settings.has_keys())
     throw std::invalid_argument(
         "a check needs auth_secret, auth_secret_file or auth_jwks; give one, or --config FILE");
-  if (text == "-") text = plain_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
+  if (text == "-") text.assign(std::istreambuf_iterator<char>(std::cin), {});
+  const auto plain = plain_text(text);
+  if (!plain) throw std::invalid_argument("the token " + plain.error());
+  text = std::string(*plain);
   const auto grant = grant_in(text, settings);
   if (grant) {
     fmt::print(

@@ -147,9 +147,11 @@ std::string toml_text(const option_value& value) {
 }
 
 checked<std::vector<given_value>> read_file(std::string_view text, std::string_view file_name) {
+  const auto plain = plain_text(text, file_name);
+  if (!plain) return problem{fmt::format("{}: {}", file_name, plain.error())};
   toml::table table;
   try {
-    table = toml::parse(plain_text(text), file_name);
+    table = toml::parse(*plain, file_name);
   } catch (const toml::parse_error& error) {
     return problem{
         fmt::format("{}:{}: {}", file_name, error.source().begin.line, error.description())};

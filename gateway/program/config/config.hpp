@@ -101,8 +101,8 @@ struct problem {
 template <class T>
 using checked = std::variant<T, problem>;
 
-/// Reads the values of a TOML file in UTF-8 or UTF-16.
-/// Errors: the text is not TOML, a key is unknown, or a value has the wrong type.
+/// Reads the values of a TOML file.
+/// Errors: the text is not TOML in UTF-8, a key is unknown, or a value has the wrong type.
 [[nodiscard]] checked<std::vector<given_value>> read_file(std::string_view text,
                                                           std::string_view file_name);
 /// Returns the value of an environment variable, or nothing if the variable is not set.

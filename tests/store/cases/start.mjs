@@ -146,11 +146,10 @@ both('default', 'neither --print-config, the debug log nor the metrics show the 
   assert.ok(!shows(body + node.output), node.output);
 });
 
-both('extended', 'store_file may have line breaks, blanks and a byte order mark, and be UTF-16', async (stage, database) => {
+both('extended', 'store_file may have line breaks, blanks and a byte order mark', async (stage, database) => {
   await fill(stage, database);
   const { url } = database;
-  const utf16 = Buffer.from(`\ufeff${url}\r\n`, 'utf16le');
-  for (const text of [url, `${url}\n`, `${url}\r\n`, `${url}\r`, `\ufeff${url}\r\n`, `\n  ${url} \t\n\n`, utf16])
+  for (const text of [url, `${url}\n`, `${url}\r\n`, `${url}\r`, `\ufeff${url}\r\n`, `\n  ${url} \t\n\n`])
     await assertOpens(stage, { store_file: stage.file('url', text) });
 });
 

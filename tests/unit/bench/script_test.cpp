@@ -43,6 +43,7 @@ TEST(Script, NamesTheLineOfAMistake) {
       {"[variables]\nclient = 1", "is built in"},
       {"[variables]\na = []", "empty"},
       {"\xef\xbb\xbf[[steps]]\r\nwait = 1.5\r\n", "accepted"},
+      {"\xff\xfe[[steps]]", "iconv -f UTF-16 -t UTF-8"},
   };
   for (const auto& [text, words] : all) EXPECT_THAT(refusal_of(text), HasSubstr(words)) << text;
 }

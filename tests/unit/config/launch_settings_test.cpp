@@ -84,13 +84,32 @@ TEST(Environment, KnowsTheVariablesOfServices) {
 
 TEST(Secret, IsTheSameHoweverItWasSaved) {
   const std::string secret = "0123456789abcdef";
-  std::string utf16 = "\xff\xfe";
-  for (const char c : secret + "\r\n") (utf16 += c) += '\0';
-  for (const auto& saved : {secret + "\r\n\r\n", "\xef\xbb\xbf" + secret, "\n " + secret, utf16}) {
-    EXPECT_EQ(detail::secret_in_file(saved), secret);
+  for (const auto& saved : {secret + "\r\n\r\n", "\xef\xbb\xbf" + secret, "\n " + secret})
+    EXPECT_EQ(detail::secret_in_file(saved, "s").value(), secret);
+  EXPECT_EQ(detail::secret_in_option(secret + "\n").value(), secret);
+}
+
+TEST(Secret, KeepsBytesThatAreNoText) {
+  const std::string secret = std::string("\xff\0\xfe\x80\r\n", 6) + "0123456789";
+  EXPECT_EQ(detail::secret_in_file(secret + "\n", "s").value(), secret);
+}
+
+TEST(Secret, KeepsItsMarkAndBlanksIfItIsTooShortWithoutThem) {
+  EXPECT_EQ(detail::secret_in_option("0123456789abcde\n").value(), "0123456789abcde\n");
+  const std::string marked = "\xef\xbb\xbf 0123456789abcd";
+  EXPECT_EQ(detail::secret_in_file(marked + "\r\n", "s").value(), marked);
+}
+
+TEST(Secret, IsRefusedAfterAUtf16MarkEvenIfItIsNoUtf16) {
+  for (const std::string secret : {"\xff\xfe 0123456789abcde", "\xfe\xff 0123456789abcdef"}) {
+    EXPECT_EQ(detail::secret_in_file(secret, "my key").error().text,
+              "my key: begins with a UTF-16 mark: replace its content with the output of "
+              "iconv -f UTF-16 -t UTF-8 'my key'");
+    EXPECT_THAT(detail::secret_in_option(secret).error().text,
+                ::testing::StartsWith("cluster.secret: begins with a UTF-16 mark"));
+    // The manual gives this remedy for random bytes that happen to begin with the mark.
+    EXPECT_EQ(detail::secret_in_file("\n" + secret, "s").value(), secret);
   }
-  EXPECT_EQ(detail::secret_in_option(secret + "\n"), secret);
-  EXPECT_EQ(detail::secret_in_option("0123456789abcde\n"), "0123456789abcde\n");
 }
 
 TEST(Secret, OfSeveralLinesHasBothLineEnds) {

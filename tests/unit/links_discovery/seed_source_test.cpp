@@ -100,6 +100,14 @@ TEST(SeedList, HasAddressesAndNamesSeparatedByLinesOrBlanks) {
   EXPECT_EQ(seeds.fault, "");
 }
 
+TEST(SeedList, IsUtf8WithOrWithoutAMark) {
+  EXPECT_THAT(read_seeds("\xef\xbb\xbfseeds\r\n").names,
+              ElementsAre(dns_name{"seeds", 7946, false}));
+  const auto seeds = read_seeds("\xff\xfe seeds", "/etc/seeds");
+  EXPECT_THAT(seeds.names, SizeIs(0));
+  EXPECT_THAT(seeds.fault, HasSubstr("iconv -f UTF-16 -t UTF-8 '/etc/seeds'"));
+}
+
 TEST(SeedList, LeavesOutBadEntriesAndNamesTheFirst) {
   const auto seeds = read_seeds("10.0.0.1\nbad!\nfile:/x\n");
   EXPECT_THAT(seeds.addresses, SizeIs(1));
