@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs on a host of the cluster. remote.sh sends it there with the other agent files, and calls `main`. It works with each release of the program.
+# Runs on a host of the cluster. remote.sh sends it there with the other agent files, and calls `main`. It works with release 0.8 and later.
 #
 # All is in ~/.local/state/gossamer: the log, the pid, the secret, the releases, the revoked users and the nodes' control sockets.
 # A command that changes the host finishes even if the operator's connection ends.
@@ -76,7 +76,7 @@ wait_for() {
 }
 
 # exit_on_loss OFFSET: shows the losses that the log has after the offset, and exits with 3 if there are any. It reads the nodes' own
-# lines too, because a supervisor of 0.4 does not notice a loss.
+# lines too, because only they say what is lost, and the supervisor logs a loss only in a roll.
 exit_on_loss() {
   local losses
   losses=$(log_after "$1" | grep -a 'this stop loses the last copies\|has lost last copies') || return 0
@@ -146,20 +146,11 @@ plan() {
 
 # check ENVIRONMENT...: prints why `supervisor` could not start with `arguments`, and returns 1 then.
 check() {
-  local run=(timeout "$start_time" env "$@") help words=("${arguments[@]}")
+  local run=(timeout "$start_time" env "$@") help
   help=$("${run[@]}" "$supervisor" cluster --help 2>&1) || { echo "$supervisor does not run here: $help" && return 1; }
-  if [[ $help == *--check* ]]; then
-    (umask 077 && head -c 32 /dev/urandom | base64 > "$state/secret.check")
-    "${run[@]}" "$supervisor" cluster --check "${words[@]/#"$state/secret"/"$state/secret.check"}" 2>&1
-    return
-  fi
-  # Releases up to 0.7 can only read their configuration.
-  while ((${#words[@]} > 0)) && [[ ${words[0]} != -- ]]; do words=("${words[@]:1}"); done
-  if [[ ${words[1]:--} == -* ]]; then
-    { "${run[@]}" "$any_address" "$supervisor" "${words[@]:1}" --print-config > /dev/null; } 2>&1
-  else
-    command -v "${words[1]}" > /dev/null || { echo "there is no program ${words[1]} here" && return 1; }
-  fi
+  [[ $help == *--check* ]] || { echo "$supervisor is not gossamer 0.8 or later: upgrade through release 0.8" && return 1; }
+  (umask 077 && head -c 32 /dev/urandom | base64 > "$state/secret.check")
+  "${run[@]}" "$supervisor" cluster --check "${arguments[@]/#"$state/secret"/"$state/secret.check"}" 2>&1
 }
 
 # Only the program knows all sources of its configuration. It refuses a second secret before it starts any node.
@@ -197,7 +188,7 @@ do_check_roll() {
   uses_stored_secret || tell_configured_key "${variables[@]}"
 }
 
-# Tells the fingerprint of the configuration's secret, if the nodes run the gossamer program of release 0.8 or later.
+# Tells the fingerprint of the configuration's secret, if the nodes run the gossamer program.
 tell_configured_key() {
   local words=("${arguments[@]}") label key
   while ((${#words[@]} > 0)) && [[ ${words[0]} != -- ]]; do words=("${words[@]:1}"); done

@@ -16,7 +16,7 @@ import time
 import unittest
 
 from ports import free_ports
-from program import PATIENCE_S, POLLING, Case, Running, environment, get, path, run, use_own_network, wait_until
+from program import PATIENCE_S, POLLING, Case, Running, environment, get, path, run, use_own_network, utf16_refusal, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'runner'))
 from revoked import API_KEY, BACKEND, revoke, revoked_users  # noqa: E402
@@ -139,7 +139,7 @@ class Scripts(Case):
         ended = self.agent('up; do_roll yes', 'echo all 3 nodes are up', 'echo "node1 | a client says: all nodes were replaced"')
         self.assertEqual(ended.returncode, 1)
 
-    def test_end_a_roll_at_a_loss_that_an_old_supervisor_overlooks(self):
+    def test_end_a_roll_at_a_loss_that_only_a_node_has_logged(self):
         loss = 'this stop loses the last copies of 87 rooms'
         ended = self.agent('up; do_roll yes', 'echo all 3 nodes are up', f'echo {loss}; echo all nodes were replaced')
         self.assertEqual(ended.returncode, 3)
@@ -275,8 +275,6 @@ class Scripts(Case):
             self.assertIn(words, said)
         self.assertIn('cannot be read', self.call('up', '--inventory', '/none', code=1))
         self.assertIn('cannot be read', self.call('up', '--inventory', self.folder, code=1))
-        (self.folder / 'hosts').write_bytes('host=a\n'.encode('utf-16')[:-1])
-        self.assertIn('save it as UTF-8', self.call('up', '--inventory', self.folder / 'hosts', code=1))
         self.assertIn('unknown option --fast', self.call('up', '--fast', code=1))
 
     def hosts_in(self, content, locale='C.UTF-8'):
@@ -298,10 +296,7 @@ class Scripts(Case):
                 'CRLF': windows.encode(),
                 'CR': text.replace('\n', '\r').encode(),
                 'no final newline': text.rstrip().encode(),
-                'Latin-1': text.encode('latin-1'),
-                'UTF-16 LE': ('\ufeff' + windows).encode('utf-16-le'),
-                'UTF-16 BE': ('\ufeff' + windows).encode('utf-16-be'),
-                'UTF-16 without BOM': windows.encode('utf-16-le')}.items():
+                'Latin-1': text.encode('latin-1')}.items():
             for locale in ('C', 'C.UTF-8'):
                 with self.subTest(name, locale=locale):
                     self.assertEqual(self.hosts_in(content, locale), ['a|127.0.0.1|--web-dir page', 'b|10.0.0.2|', 'c|10.0.0.3|page'])
@@ -347,6 +342,30 @@ class Scripts(Case):
         self.assertEqual((copy.read_bytes(), copy.stat().st_mode & 0o777), (content, 0o600))
         seen = subprocess.run(['curl', '-sS', f'http://127.0.0.1:{port}/'], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         self.assertEqual(seen.stdout, 'the page')
+
+    def test_refuse_utf16_before_they_touch_a_host(self):
+        hosts, sums, app = self.folder / 'hosts', self.folder / 'app.sha256', self.file('app', '#!/bin/sh\n')
+        for file, arguments in ((self.secret(b'', 0o600), ()), (hosts, ('--inventory', hosts)), (sums, ('--install', app))):
+            for script, encoding, locale in (('up', 'utf-16-le', 'C'), ('roll', 'utf-16-be', 'C.UTF-8')):
+                file.write_bytes('\ufeffhost=local nodes=1\r\n'.encode(encoding))
+                self.assertEqual(self.call(script, *arguments, code=1, LC_ALL=locale), f'{script}.sh: {utf16_refusal(file)}\n')
+            file.unlink()
+        self.assertFalse((self.folder / '.local').exists())
+
+    def test_start_no_node_with_a_stored_secret_in_utf16(self):
+        stored = self.folder / '.local/state/gossamer/secret'
+        stored.parent.mkdir(parents=True)
+        stored.write_bytes(b'\xff\xfe' + os.urandom(32).hex().encode())
+        arguments = ('--nodes', '1', '--port', str(free_ports()))
+        self.addCleanup(self.call, 'down')
+        self.assertRegex(self.call('up', *arguments, code=1), "the hosts' secret begins with a UTF-16 mark.*nothing was changed")
+        self.secret(os.urandom(32).hex().encode(), 0o600)
+        self.call('up', *arguments)
+
+    def test_refuse_a_release_before_0_8(self):
+        old = self.file('old', '#!/bin/sh\necho "Usage: gossamer cluster [--nodes N]"\n')
+        os.chmod(old, 0o700)
+        self.assertRegex(self.call('up', code=1, GOSSAMER_PROGRAM=old), '(?s)upgrade through release 0.8.*nothing was changed')
 
     def test_refuse_a_secret_that_others_may_read_or_its_group_may_change(self):
         secret = self.secret(os.urandom(32).hex().encode(), 0o600)
