@@ -2,14 +2,11 @@
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(default_suites units loading options sockets socket_io_v5)
 
-# Each Node runs once, each release of socket.io at least once, and the oldest and the newest of both run together.
-foreach(pair "18;4.6" "20;4.7" "22;latest" "24;4.6" "26;latest")
-  list(JOIN pair _ name)
-  string(REPLACE . _ name ${name})
-  gossamer_long(node_${name} PART node_matrix COMMAND ./matrix.sh ${CMAKE_CURRENT_BINARY_DIR} ${pair} NEEDS gossamer)
+# The other tiers run on the latest release of socket.io.
+foreach(release 4.6 4.7)
+  string(REPLACE . _ name ${release})
+  gossamer_long(node_socket_io_${name} PART node_matrix COMMAND ./matrix.sh ${CMAKE_CURRENT_BINARY_DIR} ${release} NEEDS gossamer)
 endforeach()
-
-set(suite_launcher ${CMAKE_CURRENT_SOURCE_DIR}/with-node.sh)
 
 # gossamer_node_test(NAME options of gossamer_suite...)
 function(gossamer_node_test name)
@@ -24,12 +21,12 @@ endfunction()
 
 file(GLOB unit_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/gateway/npm_package/test/*.test.mjs)
 gossamer_node_test(units COMMAND ${node_test} ${unit_tests})
-foreach(name options fallback warnings)
+foreach(name options fallback warnings old_node)
   gossamer_node_test(${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${program})
 endforeach()
 foreach(name loading sockets http exit releases frameworks events upgraded piped preload exceptions embedding)
   gossamer_node_test(${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${program})
-  gossamer_node_test(${name}_control COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)
+  gossamer_long(node_${name}_control PART node_controls COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)
 endforeach()
 
 # The same cases behind a front, which moves each socket or forwards each request. The long run has the other combinations.
@@ -61,7 +58,7 @@ endforeach()
 gossamer_node_test(python COMMAND /usr/bin/python3 -B ../clients/python_client_test.py -k{filter} ENVIRONMENT ${server})
 # tests/clients has further controls, whose names end in _of_node.
 foreach(name old_clients recovery)
-  gossamer_node_test(${name}_control COMMAND ${node_test} ../clients/${name}.test.mjs
+  gossamer_long(node_${name}_control PART node_controls COMMAND ${node_test} ../clients/${name}.test.mjs
     ENVIRONMENT CONTROL=1 STRICTER=0 "SERVER_CMD=node apps/conformance.mjs")
 endforeach()
 

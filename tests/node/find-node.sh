@@ -2,7 +2,7 @@
 # find-node.sh MAJOR: prints the path of a Node of this major version.
 #
 # It takes the program that the variable NODE_<MAJOR> names, or one in PATH, or one from conda-forge, which micromamba installs
-# into the user's cache folder. Without micromamba, it takes Node 26, which all tests need, from npm's copy of the official build.
+# into the user's cache folder.
 # If there is none, it prints the remedy and exits with 77, which CTest counts as a skip.
 set -euo pipefail
 
@@ -39,10 +39,6 @@ if [[ ! -e $folder/.installed ]]; then
   if command -v micromamba > /dev/null; then
     micromamba create -q -y -p "$folder" -c conda-forge --override-channels "nodejs=$major" >&2 ||
       die "micromamba cannot install Node $major"
-  elif [[ $major == 26 ]] && command -v npm > /dev/null; then
-    npm install --prefix "$folder" --ignore-scripts --loglevel=error --no-audit --no-fund \
-      "node-linux-$(node -p process.arch)@26.15.1" npm@11.21.3 >&2 || die "npm cannot install Node $major"
-    ln -s node_modules/.bin "$folder/bin"
   else
     echo "Node $major is missing: put it or micromamba into PATH, or set $variable to its program" >&2
     exit 77

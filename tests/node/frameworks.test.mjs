@@ -36,9 +36,7 @@ for (const [module, names] of [['node16', ['app.cts', 'app.mts']], ['commonjs', 
   });
 }
 
-const skip = !process.features.require_module && 'NestJS 12 needs a Node that can require ES modules';
-
-it('a NestJS gateway answers, broadcasts, reports exceptions and closes', { skip }, async (t) => {
+it('a NestJS gateway answers, broadcasts, reports exceptions and closes', async (t) => {
   const folder = makeProject({ 'app.cts': fs.readFileSync(fromRoot('tests/node/apps/nest.cts'), 'utf8') });
   await compile(t, folder, '--noCheck', '--module', 'nodenext', '--experimentalDecorators', '--emitDecoratorMetadata', 'app.cts');
   const app = runNode(t, folder, [...preload, 'app.cjs']);

@@ -1,23 +1,13 @@
 #!/usr/bin/env bash
-# matrix.sh BUILD_FOLDER MAJOR RELEASE: runs the suites of this folder on one Node and one release of socket.io, without the controls.
+# matrix.sh BUILD_FOLDER RELEASE: runs the suites of this folder on one release of socket.io.
 #
-# BUILD_FOLDER is this folder's part of the build. If that Node is missing, the suites run on the machine's, and a pass counts as a skip.
+# BUILD_FOLDER is this folder's part of the build.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
-report=$1/matrix-$2-$3.xml
-export SOCKET_IO_RELEASE=$3 TEST_NODE=$2
-status=0
-message=$(./find-node.sh "$2" 2>&1) || status=$?
-case $status in
-  0) ;;
-  77) unset TEST_NODE ;;
-  *) echo "$message"; exit 1 ;;
-esac
-
+report=$1/matrix-$2.xml
+export SOCKET_IO_RELEASE=$2
 rm -f "$report"
-ctest --test-dir "$1" -L '^(default|extended)$' -E '_control$' -j "$((2 * $(nproc)))" --output-on-failure --no-label-summary \
+ctest --test-dir "$1" -L '^(default|extended)$' -j "$((2 * $(nproc)))" --output-on-failure --no-label-summary \
   --output-junit "$report" --test-output-size-passed 100000000 --test-output-size-failed 100000000 || true
 python3 -B ../runner/summary.py "$report"
-((status == 0)) || echo "$message. The suites have passed on Node $(node --version) instead"
-exit "$status"

@@ -21,7 +21,6 @@ const { flagsOf, logsInfo } = require('./child/settings.cjs');
 const { closeWorker, watchProcess } = require('./process/shutdown.cjs');
 const { workHooks } = require('./process/work.cjs');
 const { nameOfNamespace, pack, unpack } = require('./base/values.cjs');
-const { OldPeers } = require('./adapter/wrapped_adapter.cjs');
 const { warn, withCode } = require('./base/warnings.cjs');
 
 /** @typedef {import('./base/internals.cjs').Engine} Engine */
@@ -68,7 +67,6 @@ class Integration {
    * True while the listeners of `gap` run. Their local broadcasts are no part of a feed, and so tie no session to this process.
    */
   isReportingGap = false;
-  oldPeers = new OldPeers();
   drain = new Drain(this);
   /** @type {import('./affinity/affinity.cjs').Affinity | undefined} */
   affinity;
@@ -243,7 +241,7 @@ class Integration {
         }
         return lifetime.childToServe();
       },
-      isOfOtherEngine: (sid) => [...lifetime.engines.keys()].some((other) => other !== engine && sessionOf(other, sid)),
+      isOfOtherEngine: (sid) => lifetime.engines.keys().some((other) => other !== engine && sessionOf(other, sid)),
       closed: () => (this.affinity ? this.affinity.closing.begin(engine) : lifetime.close(engine)),
     });
     this.affinity?.serve(engine, server);

@@ -46,11 +46,10 @@ property('a value survives pack and unpack', (random) => {
   assert.deepEqual(unpack(pack(value)), value);
 });
 
-property('the arguments of an ack survive, and release 0.5 reads and writes the first one', (random) => {
+property('the arguments of an ack survive, and the first one leads', (random) => {
   const args = some(random, 4, () => anyValue(random, random.between(0, 2)));
   assert.deepEqual(unpackArguments(packArguments(args)), args);
   assert.deepEqual(unpack(packArguments(args)), args[0]);
-  assert.deepEqual(unpackArguments(pack(args[0])), [args[0]]);
 });
 
 it('pack keeps cycles, calls toJSON, drops functions and cuts deep values', () => {

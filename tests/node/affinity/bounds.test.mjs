@@ -181,8 +181,7 @@ describe('bounds', { concurrency: 4 }, () => {
     await arena.assertHolder(key, holder);
   }));
 
-  // Earlier versions of Node leave the body on the socket, where it has no limit.
-  it('the body of an upgrade may have 1 MiB on Node 26', alone({ count: 2 }, async (arena, front, holder) => {
+  it('the body of an upgrade may have 1 MiB', alone({ count: 2 }, async (arena, front, holder) => {
     const [key, bytesMax] = [await keyAt(holder), 1 << 20];
     await holder.run(({ server }) => void server.on('upgrade', (request, socket, head) => {
       let sizeBytes = head.length;
@@ -201,9 +200,8 @@ describe('bounds', { concurrency: 4 }, () => {
       await next(socket, 'close');
       return answer.endsWith('complete');
     }
-    const hasLimit = await front.run(() => parseInt(process.versions.node, 10) >= 26);
-    assert.deepEqual([await isComplete(bytesMax), await isComplete(bytesMax + 1)], [true, !hasLimit]);
-    if (hasLimit) await front.app.process.says('limit reached: a forwarded upgrade has a body of over 1 MiB');
+    assert.deepEqual([await isComplete(bytesMax), await isComplete(bytesMax + 1)], [true, false]);
+    await front.app.process.says('limit reached: a forwarded upgrade has a body of over 1 MiB');
   }));
 
   it('over 1,024 open acks of a client cause a warning', alone({ count: 2 }, async (arena, front) => {

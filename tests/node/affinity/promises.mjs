@@ -250,7 +250,6 @@ export const promises = {
       await client.write('late').noted('true early', 'late');
     },
   },
-  // Node 26 gives the body to the request, and earlier versions leave it on the socket.
   'an upgrade has its body, and then the later bytes': {
     prepare: ({ on }) => on('upgrade', async (req, socket, head) => {
       const body = Buffer.concat(await req.toArray());
@@ -263,9 +262,9 @@ export const promises = {
     },
   },
   'an upgrade has its trailers': {
-    prepare: ({ on }) => on('upgrade', async (req, socket, head) => {
+    prepare: ({ on }) => on('upgrade', async (req, socket) => {
       await req.toArray();
-      socket.resume().end(`HTTP/1.1 101 OK\r\n\r\n${req.trailers.sum ?? /Sum: (\d)/.exec(head)?.[1]}`);
+      socket.resume().end(`HTTP/1.1 101 OK\r\n\r\n${req.trailers.sum}`);
     }),
     client: (client) => client.send('POST', [...upgrade, 'Transfer-Encoding: chunked'], '4\r\nbody\r\n0\r\nSum: 7\r\n\r\n')
       .reads(/101 OK\r\n\r\n7$/),

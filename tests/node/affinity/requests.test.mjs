@@ -101,10 +101,7 @@ for (const [place, layout] of layouts) {
       const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
       arena.stage.after(() => agent.destroy());
       for (const [method, status] of [['HEAD', 200], ['GET', 204], ['GET', 304], ['POST', 404]]) {
-        const sentRequest = arena.begin(front, `/?game=${far}&status=${status}`, { agent, method }).end();
-        // The client of Node 18 waits for the body of a 204 or 304 with a Content-Length, unless it expects the answer to a HEAD.
-        if (method === 'GET') sentRequest.method = 'HEAD';
-        const answer = await answerTo(sentRequest);
+        const answer = await answerTo(arena.begin(front, `/?game=${far}&status=${status}`, { agent, method }).end());
         assert.deepEqual([answer.status, answer.pid, answer.body.length > 0], [status, holder.pid, status === 404]);
         assert.ok(answer.headers['content-length'] > 0);
         for (const path of ['/', `/?game=${near}`]) {

@@ -125,7 +125,7 @@ describe('rules', { concurrency: 2 }, () => {
     'a module in the working folder': { env: { GOSSAMER_AFFINITY: 'rooms.cjs' } },
     'attach alone': { env: { GOSSAMER_AFFINITY: '' }, affinity: './rooms.cjs' },
     'attach, which overrides the variable': { affinity: 'query:room' },
-    ...process.features.require_module && { 'an ES module': { env: { GOSSAMER_AFFINITY: './rooms.mjs' } } },
+    'an ES module': { env: { GOSSAMER_AFFINITY: './rooms.mjs' } },
   };
   for (const [name, settings] of Object.entries(sources)) {
     it(`rules come from ${name}`, alone({ count: 2, cwd, ...settings }, async (arena, front, holder) => {
@@ -153,7 +153,6 @@ describe('rules', { concurrency: 2 }, () => {
       [`${cwd}/absent.cjs`, /GOSSAMER_AFFINITY.*absent\.cjs/],
       [`${cwd}/typo.cjs`, /Error.*requests/],
       [`${cwd}/broken.cjs`, /the module is broken/],
-      ...process.features.require_module ? [] : [[`${cwd}/rooms.mjs`, /needs a CommonJS module/]],
     ]) {
       const { process: app } = await stage.launchApp({}, { GOSSAMER_AFFINITY: value });
       assert.equal((await within(patience_ms, app.ended, `the end with ${value}`)).code, 1);

@@ -242,8 +242,7 @@ for (const [place, layout] of costlyLayouts) {
         const outcome = arena.request(front, `/new?code=${code}`).then(({ status }) => status, ({ message }) => message);
         await waitFor(async () => (await keysOf(front)).includes(code), 'the vote');
         process.kill(child, 'SIGKILL');
-        // A response whose head has left can only be aborted. Node 26 still has the head.
-        assert.match(String(await outcome), /^(503|aborted)$/);
+        assert.equal(await outcome, 503);
         assert.equal(await holds(holder, code), true);
       }));
     }

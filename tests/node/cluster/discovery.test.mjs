@@ -84,7 +84,7 @@ itOnGossamer('a new worker does not need the configured port, for which an older
   await app.listening();
   await linked(app.workers);
   const portOf = async (worker) => Number((await worker.members())[0].address.split(':')[1]);
-  const [holder, waiter] = await portOf(app.workers[0]) === port ? app.workers : [...app.workers].reverse();
+  const [holder, waiter] = await portOf(app.workers[0]) === port ? app.workers : app.workers.toReversed();
   // The pause keeps the port free while the new worker chooses. The waiter could take it right after that choice.
   const pausedPid = waiter.child();
   process.kill(pausedPid, 'SIGSTOP');

@@ -334,17 +334,9 @@ describe('two workers that have had no filter on a class', () => {
     await app.process.says(warning);
   }, itOnGossamer);
 
-  check('a wrapped adapter warns of a worker that answers as release 0.5 does', async ({ app, owner, sender }) => {
-    await owner.run((scope) => {
-      const { adapter } = scope.io.sockets;
-      adapter.onPeerMessage = (_, answer) => answer?.([]);
-      scope.removeFilter = () => delete adapter.onPeerMessage;
-    });
-    await wrapAdapter(sender, 'adapter.apply');
-    await sender.emit([], 'news', 1);
-    await app.process.says('workers of release 0.5 miss the broadcasts');
-    assert.equal(await sender.run(({ io }) => io.timeout(50).emitWithAck('asked').catch(({ message }) => message)),
-      'operation has timed out');
+  check('the probe of a wrapped adapter of release 0.8 gets no list, which would cause a warning', async ({ sender }) => {
+    const answers = await sender.run(({ io }) => io.sockets.adapter.askAllPeers({ probe: true }));
+    assert.deepEqual(new Set(answers), new Set([true]));
   }, itOnGossamer);
 });
 

@@ -440,8 +440,8 @@ describe('the life of the child', concurrently, () => {
     }));
   }
 
-  // During a reload, workers of release 0.5 and of this one must find each other.
-  itOnGossamer('a listening server has the folder that it has in release 0.5', staged(async (stage) => {
+  // During a reload, workers of release 0.8 and of this one must find each other.
+  itOnGossamer('a listening server has the folder that it has in release 0.8', staged(async (stage) => {
     const deployment = await Deployment.withWorkers(stage, 2);
     const [worker] = deployment.workers;
     const namespaces = ['net', 'pid'].map((kind) => fs.readlinkSync(`/proc/${worker.pid}/ns/${kind}`));
@@ -450,7 +450,7 @@ describe('the life of the child', concurrently, () => {
     assert.ok(fs.readdirSync(`${stage.folder}/gossamer-workers-${process.geteuid()}`).includes(name));
   }));
 
-  itOnGossamer('listening servers of a configured cluster have the names that they have in release 0.5', staged(async (stage) => {
+  itOnGossamer('listening servers of a configured cluster have the names that they have in release 0.8', staged(async (stage) => {
     const deployment = await Deployment.start(stage, { isAlone: true, env: await clusterVariables() });
     const { primary } = deployment;
     await create(primary, { name: 'emitter', ...withoutSite });

@@ -172,13 +172,14 @@ describe('SIGTERM', { concurrency: 2 }, () => {
     assert.doesNotMatch(site.app.output, /a late write/);
   });
 
-  it('cuts a download after 5 s, also beside the listener of signal-exit', async (t) => {
-    const text = `${endless} require('signal-exit')(() => console.log('exit hook'));`;
-    const site = await new Site(t, { 'app.cjs': text }).run(oneWorker);
-    await openStream(site);
-    assert.equal((await site.app.end()).code, 3);
-    assert.match(site.app.output, /and 1 HTTP request[^]*exit hook|exit hook[^]*and 1 HTTP request/);
-  });
+  for (const [major, onExit] of [[3, "require('signal-exit3')"], [4, "require('signal-exit').onExit"]]) {
+    it(`cuts a download after 5 s, also beside the listener of signal-exit ${major}`, async (t) => {
+      const site = await new Site(t, { 'app.cjs': `${endless} ${onExit}(() => console.log('exit hook'));` }).run(oneWorker);
+      await openStream(site);
+      assert.equal((await site.app.end()).code, 3);
+      assert.match(site.app.output, /and 1 HTTP request[^]*exit hook|exit hook[^]*and 1 HTTP request/);
+    });
+  }
 
   for (const [signal, listener] of [['SIGINT', ''], ['SIGTERM', 'process.on("SIGTERM", () => process.exit());']]) {
     it(`is not delayed as ${signal} ${listener && 'with a listener'}`, async (t) => {

@@ -27,8 +27,7 @@ const { withCode } = require('../base/warnings.cjs');
  * @typedef {{ type: number, data: unknown[], id?: number, nsp?: string }} Packet
  * @typedef {import('./wrapped_adapter.cjs').Broadcast} Broadcast
  * @typedef {import('../affinity/sockets/command_log.cjs').Command} Command
- * @typedef {{ fetch?: Selection, event?: unknown[], broadcast?: Broadcast, join?: Command, onlyRooms?: true,
- *   probe?: true }} PeerMessage
+ * @typedef {{ fetch?: Selection, event?: unknown[], broadcast?: Broadcast, join?: Command, onlyRooms?: true }} PeerMessage
  * @typedef {InstanceType<ReturnType<typeof adapterClass>>} OwnAdapter
  * @typedef {(failure: Error | null, responses: any) => void} Ack
  */
@@ -206,7 +205,6 @@ function adapterClass(InMemoryAdapter, integration) {
       if (!isLocal) {
         const message = messageOf(this, packet, selection);
         unlessConfined(selection, () => this.notifyPeers(message), undefined);
-        integration.oldPeers.search(this);
       }
       return super.broadcast(packet, selection);
     }
@@ -387,15 +385,14 @@ function adapterClass(InMemoryAdapter, integration) {
     }
 
     /**
-     * Executes the message of another process.
+     * Executes the message of another process. An unknown one gets `true`, because a list would make release 0.8 warn.
      * @type {(message: PeerMessage, answer?: (value: unknown) => void) => void}
      */
-    onPeerMessage({ fetch, event, broadcast, onlyRooms, probe }, answer) {
+    onPeerMessage({ fetch, event, broadcast, onlyRooms }, answer) {
       if (event) emitServerEvent(this.nsp, answer ? [...event, answer] : event);
       else if (broadcast) receiveBroadcast(this, broadcast, answer);
-      else if (probe) answer?.(true);
       else if (onlyRooms) answer?.([{ rooms: [...this.rooms.keys()] }]);
-      else answer?.(fetch ? this.select(fetch).map(detailsOf) : []);
+      else answer?.(fetch ? this.select(fetch).map(detailsOf) : true);
     }
 
     /**
@@ -442,9 +439,8 @@ function adapterClass(InMemoryAdapter, integration) {
       return uid;
     }
 
-    /** A process of release 0.5 answers with its sockets, which also have a member `rooms`. */
     async allRooms() {
-      const answers = await this.askAllPeers({ fetch: { rooms: new Set() }, onlyRooms: true });
+      const answers = await this.askAllPeers({ onlyRooms: true });
       return new Set([...this.rooms.keys(), ...answers.flat().flatMap(({ rooms }) => rooms)]);
     }
 

@@ -58,10 +58,7 @@ class Commands {
       const bySocket = new Map();
       for (const change of changes) {
         const socket = this.#mirrors.get(change.socket)?.socket;
-        if (!socket) continue;
-        const socketChanges = bySocket.get(socket);
-        if (socketChanges) socketChanges.push(change);
-        else bySocket.set(socket, [change]);
+        if (socket) bySocket.getOrInsert(socket, []).push(change);
       }
       const [first] = bySocket.keys();
       const orderedSockets = new Set();

@@ -22,7 +22,7 @@ const keptAnswers = new Map();
 function offer(answer) {
   if (answer.length <= partBytes) return answer;
   const key = randomUUID();
-  if ([...keptAnswers.values()].reduce((sum, { size }) => sum + size, answer.length) <= keptBytesMax) {
+  if (keptAnswers.values().reduce((sum, { size }) => sum + size, answer.length) <= keptBytesMax) {
     keptAnswers.set(key, { rest: answer, size: answer.length, timer: setTimeout(() => keptAnswers.delete(key), keptMs).unref() });
   }
   return JSON.stringify({ key, count: Math.ceil(answer.length / partBytes) });

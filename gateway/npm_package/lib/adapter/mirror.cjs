@@ -13,7 +13,7 @@ const { nameOfRoom, namesOfRooms, packArguments, roomOfName } = require('../base
 const mirrorKey = Symbol('mirror');
 /** The ack ids of other nodes' broadcasts begin here. They stay below 2^31, which all clients can hold. */
 const firstClusterAckId = 2 ** 30;
-/** A larger ack does not fit into a message between nodes. Release 0.5 cannot fetch an ack in parts. */
+/** A larger ack does not fit into a message between nodes. */
 const ackBytesMax = 15 << 20;
 const reasonLengthMax = 1024;
 /** The child has the same clock. A test's fake timers may replace the function later. */

@@ -80,10 +80,10 @@ class Recovery {
    * @returns {Promise<ClaimedSession | 'superseded' | undefined>}
    */
   async claim(conn, namespace, pid, ticket) {
-    const openClaims = this.#openClaims.get(conn) ?? new Map();
+    const openClaims = this.#openClaims.getOrInsert(conn, new Map());
     const name = `${namespace} ${ticket}`;
     const openClaim = { answer: openClaims.get(name)?.answer ?? this.#fetch(conn, namespace, pid, ticket) };
-    this.#openClaims.set(conn, openClaims.set(name, openClaim));
+    openClaims.set(name, openClaim);
     const claim = await openClaim.answer;
     if (openClaims.get(name) !== openClaim) return 'superseded';
     openClaims.delete(name);

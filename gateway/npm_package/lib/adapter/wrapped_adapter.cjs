@@ -3,8 +3,8 @@
 // Such a wrapper may change a packet or choose its receivers. So, as with the Redis adapter, every process gets the broadcast and
 // passes it to the in-memory adapter. The child neither fans these events out nor stores them for recovery.
 //
-// Limits: a process without the wrapper sends through its child, which reports the receivers of an event but not its rooms. A
-// process of release 0.5 ignores the broadcasts of a wrapped adapter. Both cause a warning.
+// Limits: a process without the wrapper sends through its child, which reports the receivers of an event but not its rooms.
+// That causes a warning.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { isOwnMethod, onAssignment } = require('../base/filters.cjs');
@@ -26,8 +26,6 @@ const { warnOnce } = require('../base/warnings.cjs');
 
 /** A peer reports its missing answers at the timeout, and the sender waits this much longer for that report. */
 const reportWaitMs = 1000;
-/** Keeps the search for old peers from adding a request to each broadcast. */
-const searchPauseMs = 1000;
 const watchedMethods = ['apply', 'broadcast', 'broadcastWithAck'];
 
 /**
@@ -60,29 +58,6 @@ function watchAdapterClass(inMemory) {
  */
 const viewOf = (adapter, apply) => Object.create(adapter, { apply: { value: apply, writable: true } });
 
-/** @param {unknown[]} answers A process of release 0.5 answers each message that it does not know with an empty list. */
-function warnOfOldPeers(answers) {
-  if (!answers.some(Array.isArray)) return;
-  warnOnce('adapters_differ',
-    'clients of workers of release 0.5 miss the broadcasts of this process, because it wraps the in-memory adapter. '
-    + 'Replace those workers');
-}
-
-/** Looks for processes of release 0.5 while a server broadcasts, with one request at a time. */
-class OldPeers {
-  #nextSearchAt = 0;
-
-  /** @param {OwnAdapter} adapter */
-  async search(adapter) {
-    if (performance.now() < this.#nextSearchAt) return;
-    this.#nextSearchAt = Infinity;
-    // If no process can be reached, the broadcast itself has warned.
-    const { answers } = await adapter.askPeers({ probe: true }).catch(() => ({ answers: [] }));
-    this.#nextSearchAt = performance.now() + searchPauseMs;
-    warnOfOldPeers(answers);
-  }
-}
-
 /** @type {(adapter: Socket['adapter'], packet: Packet, selection: Selection) => { broadcast: Broadcast }} */
 function messageOf(adapter, packet, { rooms, except, flags }) {
   const frames = asList(adapter.encoder.encode({ ...packet, nsp: adapter.nsp.name })).map(asFrame);
@@ -98,7 +73,6 @@ async function askThroughPeers(adapter, packet, selection) {
   const { failure, answers } = await adapter
     .askPeers(messageOf(adapter, packet, selection), clamp(selection.flags?.timeout) + reportWaitMs)
     .catch((/** @type {Error} */ error) => ({ failure: error, answers: [] }));
-  warnOfOldPeers(answers);
   const isComplete = !failure && answers.every((answer) => answer.isComplete);
   return { isComplete, items: answers.flatMap(({ items }) => items ?? []), missing: failure ? [failure.message] : [] };
 }
@@ -180,7 +154,6 @@ function sendThroughWrapper(sockets, frames, compress) {
   }
 }
 
-exports.OldPeers = OldPeers;
 exports.adapterListeners = adapterListeners;
 exports.askThroughPeers = askThroughPeers;
 exports.decode = decode;

@@ -147,7 +147,7 @@ class Affinity {
     if (this.keys.isStopping && (!server || server.listening)) this.closing.cancel(); // No event `listening` will follow.
     if (!server) return;
     wrap(server, 'close', (_, close, args) => {
-      const isLast = [...engines.values()].every((other) => other === server || (other && !other.listening));
+      const isLast = engines.values().every((other) => other === server || (other && !other.listening));
       if (isLast && engines.has(engine) && !this.closing.engine) this.handover.beforeStop();
       entrance.onServerClose();
       return close.apply(server, args);

@@ -471,7 +471,7 @@ const sessionOf = ({ clients }, sid) => (sid && Object.hasOwn(clients, sid) ? cl
 /** @type {(io: Server) => Map<string, Namespace>} */
 const namespacesOf = (io) => io._nsps;
 /** @type {(nsp: Namespace) => boolean} */
-const isDynamic = (nsp) => [...nsp.server.parentNsps.values()].some((parent) => parent.children.has(nsp));
+const isDynamic = (nsp) => nsp.server.parentNsps.values().some((parent) => parent.children.has(nsp));
 /** @type {(io: Server) => boolean} */
 const hasDynamicNamespaces = (io) => io.parentNsps.size > 0;
 /** @type {(client: Client) => Client['decoder']} */

@@ -69,8 +69,6 @@ const timeouts = Object.freeze({
   workerAnswerMs: 30_000,
   /** Keeps middleware that never decides from holding a client's packets. It is Socket.IO's default for `connectTimeout`. */
   admissionMs: 45_000,
-  /** The async context of a move ends after this time, although a middleware never decides. */
-  moveContextMs: 60_000,
   /** Keeps a request or middleware that never answers from delaying `save`. */
   pendingWorkMs: 2000,
   /** After a signal, a key's handover waits this long for the work that its clients have begun, before it pauses the key. */
@@ -105,7 +103,6 @@ assertOrder('a handover after a signal begins before Docker kills the container'
   timeouts.stopWorkMs + timeouts.pendingWorkMs, dockerKillMs);
 assertOrder('a front outlasts the rule and the search of another worker',
   timeouts.ruleMs + timeouts.keySearchMs, timeouts.workerAnswerMs);
-assertOrder("the front closes a client before its move's context ends", timeouts.admissionMs, timeouts.moveContextMs);
 assertOrder('a search outlasts the pause of a key whose first taker is silent',
   timeouts.pendingWorkMs, timeouts.pausedWorkMs + timeouts.takerAnswerMs, timeouts.keySearchMs, timeouts.handoverMs);
 

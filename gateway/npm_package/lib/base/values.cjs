@@ -31,8 +31,7 @@ function nameOfRoom(room) {
     return needsEscape.test(room) ? `\0${JSON.stringify(room)}` : room;
   }
   if (Object(room) !== room) return `\0${String(room)}${typeof room === 'bigint' ? 'n' : ''}`;
-  if (!objectNames.has(room)) objectNames.set(room, `\0object ${randomUUID()}`);
-  return String(objectNames.get(room));
+  return objectNames.getOrInsertComputed(room, () => `\0object ${randomUUID()}`);
 }
 
 /** @param {Iterable<unknown>} [rooms] */
@@ -146,7 +145,7 @@ const pack = (value, bytesMax = Infinity, depthMax) => v8.serialize(new Copier(b
 const unpack = (bytes) => v8.deserialize(bytes);
 
 /**
- * The first argument is a value of its own, because release 0.5 reads and writes only that argument.
+ * The first argument is a value of its own, and the count follows it. Workers of other releases read this layout.
  * @param {unknown[]} args
  */
 function packArguments(args) {
@@ -164,12 +163,7 @@ function unpackArguments(bytes) {
   const deserializer = new v8.DefaultDeserializer(bytes);
   deserializer.readHeader();
   const args = [deserializer.readValue()];
-  let count;
-  try {
-    count = deserializer.readUint32();
-  } catch {
-    return args;
-  }
+  const count = deserializer.readUint32();
   while (args.length < count) args.push(deserializer.readValue());
   return args.slice(0, count);
 }

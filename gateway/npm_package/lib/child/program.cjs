@@ -1,7 +1,6 @@
 // Finds the gossamer program, and loads the addon beside it.
 'use strict';
 const { existsSync, readFileSync, realpathSync } = require('node:fs');
-const { createRequire } = require('node:module');
 const path = require('node:path');
 const { getSystemErrorName } = require('node:util');
 const { adviceForVariable } = require('./ignored_options.cjs');
@@ -17,7 +16,7 @@ const { limitWarnings, refuseSetting, withCode } = require('../base/warnings.cjs
  * @property {(socket: number, events: number, timeoutMs: number) => number} wait
  * @property {(signal: number, seconds: number) => number} guard
  * @property {(pid: number) => number} reap
- * @property {(seconds: number) => number} [endAfterParent]
+ * @property {(seconds: number) => number} endAfterParent
  * @typedef {{ path: string, addon: Addon }} Program
  */
 
@@ -46,15 +45,6 @@ function mainFileFor(architecture) {
   return undefined;
 }
 
-/** A package in the layout of earlier releases has no main file. */
-function findManifest() {
-  try {
-    return createRequire(__filename).resolve(`${packageFor(process.arch)}/package.json`);
-  } catch {
-    return undefined;
-  }
-}
-
 function missingPackageText() {
   if (!architectures.includes(process.arch)) {
     return `no package has the gossamer program for this Node's architecture, ${process.arch}. `
@@ -68,7 +58,7 @@ function missingPackageText() {
 }
 
 function installedPath() {
-  const mainFile = mainFileFor(process.arch) ?? findManifest();
+  const mainFile = mainFileFor(process.arch);
   if (typeof mainFile === 'string' && path.isAbsolute(mainFile)) return path.join(mainFile, '../bin/gossamer');
   const text = mainFile === undefined ? missingPackageText()
     : 'a bundle cannot contain the gossamer program. Keep socket.io-gossamer outside it, in Next with serverExternalPackages';

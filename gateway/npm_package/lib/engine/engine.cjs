@@ -98,7 +98,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
       if (code !== undefined) return verdict(code, context);
       if (!sid && EIO !== '4' && !engine.opts.allowEIO3) return verdict(unsupportedVersion, { protocol: 3 });
       if (sid || !hasOwnIds) return accept(request, isUpgrade, verdict);
-      new Promise((resolve) => resolve(engine.generateId(request))).then((id) => {
+      Promise.try(() => engine.generateId(request)).then((id) => {
         ownIds.set(request, id);
         accept(request, isUpgrade, verdict);
       }, (error) => verdict(badRequest, { name: 'ID_GENERATION_ERROR', error }));

@@ -4,8 +4,8 @@
 'use strict';
 const { setImmediate } = require('node:timers');
 const { hasCluster, isUnderRun, isWorker } = require('./groups.cjs');
-const { foreignRuntime } = require('./unserved.cjs');
 const { inspect, namespacesOf, wrap } = require('../base/internals.cjs');
+const { foreignRuntime } = require('../base/node_version.cjs');
 const { warnOnce, withCode } = require('../base/warnings.cjs');
 
 /** @typedef {import('../base/internals.cjs').Server} Server */

@@ -43,9 +43,9 @@ class ServerName {
     this.path = socketIoPath;
     this.key = socketIoPath.replace(/\/$/, '');
     const byPath = ordinals[Number(hasEngine)];
-    this.#usedOrdinals = byPath.get(this.key) ?? new Set();
+    this.#usedOrdinals = byPath.getOrInsert(this.key, new Set());
     for (this.ordinal = 1; this.#usedOrdinals.has(this.ordinal);) this.ordinal++;
-    byPath.set(this.key, this.#usedOrdinals.add(this.ordinal));
+    this.#usedOrdinals.add(this.ordinal);
     const isUsual = !configuredAddress() || (this.key === '/socket.io' && this.ordinal === 1);
     /** All servers of a process join a configured cluster, so there this text is part of their namespaces. */
     this.text = isUsual ? '' : `${this.key}#${this.ordinal}`;

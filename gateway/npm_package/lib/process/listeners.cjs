@@ -153,7 +153,7 @@ class SharedListeners {
   }
 
   get hasRequests() {
-    return this.#sessions.size > 0 || [...this.#responses.values()].some(isOpen) || this.#socketsInHeaders.length > 0;
+    return this.#sessions.size > 0 || this.#responses.values().some(isOpen) || this.#socketsInHeaders.length > 0;
   }
 
   /** The addresses that answer, without those whose port the system has chosen. An application may delete a socket's file. */

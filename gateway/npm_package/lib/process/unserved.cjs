@@ -2,7 +2,6 @@
 //
 // The application's other Node programs may inherit the preload. They get no warning, and must find the preload from any folder.
 'use strict';
-const { ChildProcess } = require('node:child_process');
 const channels = require('node:diagnostics_channel');
 const { createRequire } = require('node:module');
 const { Server } = require('node:net');
@@ -10,6 +9,7 @@ const path = require('node:path');
 const { setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
 const { wrap } = require('../base/internals.cjs');
+const { foreignRuntime } = require('../base/node_version.cjs');
 const { warn } = require('../base/warnings.cjs');
 
 /** Spares a false warning to an application that loads socket.io or calls `attach` shortly after its start. */
@@ -21,12 +21,6 @@ const attachAdvice = 'call attach(io) of socket.io-gossamer, and keep that packa
 let hasServer = false;
 let hasSocketIo = false;
 let hasWarned = false;
-
-/** @returns {string} the name of the runtime, or an empty string for Node */
-function foreignRuntime() {
-  if (process.versions.bun) return 'Bun';
-  return 'Deno' in globalThis ? 'Deno' : '';
-}
 
 /** @param {string} advice applies only to Node */
 function warnIfUnserved(advice) {
@@ -97,12 +91,9 @@ function watchPreload(preload) {
   });
   if (isInEnvironment || !isInArguments) return;
   let hasPassedItOn = false;
-  // Node 18 lacks the diagnostics channel `child_process`.
-  wrap(ChildProcess.prototype, 'spawn', (child, spawn, args) => {
-    const status = spawn.apply(child, args);
-    if (child.spawnargs?.some((/** @type {string} */ argument) => argument.endsWith(preload))) hasPassedItOn = true;
+  channels.subscribe('tracing:child_process.spawn:end', (/** @type {any} */ { process: child }) => {
+    if (child.spawnargs.some((/** @type {string} */ argument) => argument.endsWith(preload))) hasPassedItOn = true;
     else if (/(^|[\\/])node[^\\/]*$/.test(child.spawnfile)) setTimeout(warnOfLauncher, launchWaitMs).unref();
-    return status;
   });
   function warnOfLauncher() {
     if (hasSocketIo) return;
@@ -125,4 +116,4 @@ function noteServer() {
   channels.unsubscribe('http.server.response.finish', onResponse);
 }
 
-module.exports = { foreignRuntime, hasEngine, noteServer, noteSocketIo, watchPreload };
+module.exports = { hasEngine, noteServer, noteSocketIo, watchPreload };

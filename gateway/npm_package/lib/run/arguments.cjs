@@ -1,5 +1,6 @@
 // Reads the command lines of `run` and `reload`. A mistake throws.
 'use strict';
+const { parseArgs } = require('node:util');
 
 const usages = {
   run: `Usage: gossamer run [FLAGS] [NODE_FLAGS] SCRIPT [ARGUMENTS]
@@ -96,19 +97,12 @@ function parseDuration(text = '') {
   return durationMs;
 }
 
-/** @param {string[]} commandLine */
-function parseReload([...commandLine]) {
-  /** @type {import('./supervisor.cjs').Request & { target?: string }} */
-  const options = {};
-  while (commandLine.length > 0) {
-    const word = String(commandLine.shift());
-    const [name, value] = word.split('=');
-    if (name === '--drain') options.drainMs = parseDuration(value ?? commandLine.shift());
-    else if (word === '--force') options.isForced = true;
-    else if (word.startsWith('-') || options.target) throw new Error(`${word} is not expected; see --help`);
-    else options.target = word;
-  }
-  return options;
+/** @type {(args: string[]) => import('./supervisor.cjs').Request & { target?: string }} */
+function parseReload(args) {
+  const { values: { drain, force }, positionals: [target, surplus] } =
+    parseArgs({ args, allowPositionals: true, options: { drain: { type: 'string' }, force: { type: 'boolean' } } });
+  if (surplus !== undefined) throw new Error(`${surplus} is not expected; see --help`);
+  return { drainMs: drain === undefined ? undefined : parseDuration(drain), isForced: force, target };
 }
 
 module.exports = { hintsFor, parseReload, parseRun, usages };

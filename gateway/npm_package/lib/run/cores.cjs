@@ -1,4 +1,4 @@
-// Counts the cores that this process may use. Node 18 and 20 ignore the quotas of control groups.
+// Counts the cores that this process may use. Node misses the quotas of control groups of version 1.
 'use strict';
 const fs = require('node:fs');
 const os = require('node:os');
@@ -28,7 +28,7 @@ function* groupFolders(read) {
   }
 }
 
-function usableCores(read = readOrEmpty, coreCount = os.availableParallelism?.() ?? os.cpus().length) {
+function usableCores(read = readOrEmpty, coreCount = os.availableParallelism()) {
   const quotas = [...groupFolders(read)].map((folder) => {
     const text = read(`${folder}/cpu.max`) || `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
     const [quota, period] = text.split(' ').map(Number);

@@ -65,7 +65,7 @@ class HeldPorts {
     wrap(Server.prototype, 'listen', (server, listen, args) => {
       if (typeof args[0] !== 'object') return listen.apply(server, args); // This is the socket for `reload`.
       const name = JSON.stringify(args[0]);
-      const heldPort = [...this.#ports].find((port) => port.name === name && !port.standIn);
+      const heldPort = this.#ports.values().find((port) => port.name === name && !port.standIn);
       if (heldPort) {
         heldPort.lendTo(server);
         process.nextTick(() => server.emit('listening'));

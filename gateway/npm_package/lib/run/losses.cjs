@@ -1,6 +1,6 @@
 // Says what new workers fail to serve, by their reports and those of the old workers. Each result is empty if nothing is lost.
 //
-// Pure. The workers of release 0.7 report neither addresses nor unserved servers.
+// Pure.
 'use strict';
 
 /** @import { Status } from './messages.cjs' */
@@ -12,7 +12,7 @@ const unservedIn = (statuses) => [...new Set(statuses.flatMap(({ unserved = [] }
 function addressLossOf(oldStatuses, statuses) {
   const lostAddresses = (oldStatuses[0]?.addresses ?? []).filter((address) =>
     oldStatuses.every(({ addresses }) => addresses?.includes(address))
-    && statuses.some(({ addresses }) => addresses && !addresses.includes(address)));
+    && statuses.some(({ addresses }) => !addresses?.includes(address)));
   return lostAddresses.length > 0 ? `the new workers do not answer at ${lostAddresses.join(' and ')}` : '';
 }
 

@@ -48,9 +48,6 @@ const oldGenerationsMax = 2;
 /** A longer pause between two steps means that the machine or the process group was suspended. */
 const stepMsMax = 2000;
 
-/** @param {Worker[]} workers */
-const generationsOf = (workers) => [...new Set(workers.map(({ generation }) => generation))];
-
 class Supervisor {
   /** @type {Map<number, Worker>} */
   workers = new Map();
@@ -269,7 +266,7 @@ class Supervisor {
    */
   #tryReload(request) {
     const oldWorkers = this.workersIn('retiring').filter(({ generation }) => generation !== this.generation);
-    const generations = generationsOf(oldWorkers).map((number) => oldWorkers.filter(({ generation }) => generation === number));
+    const generations = [...Map.groupBy(oldWorkers, ({ generation }) => generation).values()];
     if (generations.length < oldGenerationsMax) {
       this.#nextRequest = undefined;
       return this.#beginStart(request);

@@ -122,8 +122,8 @@ class Inbox {
     if (!hasOwnCallback) this.#scheduleLoneRun();
     const run = this.#loneRun;
     this.#loneRun = undefined;
-    // This uses a new async resource. Before Node 24, a store from `enterWith` would stay on the one that all reads share, and
-    // reach the next client.
+    // This uses a new async resource. Under Node's flag `--no-async-context-frame`, a store from `enterWith` would stay on the
+    // one that all reads share, and reach the next client.
     if (run) captureContext().runInAsyncScope(this.#execute, null, run);
     return run !== undefined;
   };

@@ -109,7 +109,7 @@ class Lifetime {
 
   /** True if the server has listened, and all its ports are closed. Its clients may still be connected. */
   get hasLostPort() {
-    return this.#hasListened && [...this.engines.values()].every((server) => server && !server.listening);
+    return this.#hasListened && this.engines.values().every((server) => server && !server.listening);
   }
 
   /** Where the server listens, for the operator. */

@@ -8,9 +8,6 @@ const { compute } = require('../../workers/side_channel.cjs');
 
 // An enabled storage is never freed, so all applications of a process share one.
 const storage = new AsyncLocalStorage();
-// Up to Node 22, a storage tracks promises only from its first use on. If that use were an `enterWith` after an `await`, it would
-// set the context of the whole process.
-storage.run(null, () => {});
 const never = 3_600_000;
 
 const oneLine = (value) => inspect(value, { depth: null, breakLength: Infinity, compact: true });

@@ -71,7 +71,7 @@ class KeySearch {
     for (let retryMs = 1; performance.now() < deadline; retryMs = Math.min(2 * retryMs, retryMsMax)) {
       const isHere = this.#keys.held.has(key) && !this.#keys.isSuspended;
       let worker = isHere ? this.#workers.ownId : await this.#locate(key, claimant, maySpread);
-      // Traffic that meets a worker's exit cannot be repeated safely, but this question can. Release 0.6 answers it with nothing.
+      // Traffic that meets a worker's exit cannot be repeated safely, but this question can.
       if (hasTraffic && worker && this.#workers.hasStopped(worker)
         && !await this.#workers.ask(worker, { kind: 'awaitOpen', key }, keySearchMs)) {
         worker = await this.#locate(key, claimant, maySpread);

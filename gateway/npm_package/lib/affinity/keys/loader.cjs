@@ -51,7 +51,7 @@ class Loader {
   async #run(entry) {
     if (this.awaitsWrites(entry)) await waitWhile(() => this.awaitsWrites(entry));
     const [{ key }, controller] = [entry, new AbortController()];
-    const result = new Promise((resolve) => resolve(this.#rules.load?.(applicationKey(this.#rules, key), controller.signal)))
+    const result = Promise.try(() => this.#rules.load?.(applicationKey(this.#rules, key), controller.signal))
       .then(() => true);
     entry.isLoaded = await within(result, loadMs).catch((cause) => {
       throw new Refusal('rule', cause);

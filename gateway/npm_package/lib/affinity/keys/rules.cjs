@@ -74,9 +74,8 @@ function rulesOfText(text, origin) {
     const exported = createRequire(file)(file);
     return exported?.default ?? exported;
   } catch (cause) {
-    const { code, message } = /** @type {NodeJS.ErrnoException} */ (cause);
-    const problem = code === 'ERR_REQUIRE_ESM' ? 'this Node needs a CommonJS module, whose name ends in .cjs' : message;
-    throw withCode('invalid_rules', new Error(`socket.io-gossamer: ${origin}: cannot load ${file}: ${problem}`, { cause }));
+    const { message } = /** @type {Error} */ (cause);
+    throw withCode('invalid_rules', new Error(`socket.io-gossamer: ${origin}: cannot load ${file}: ${message}`, { cause }));
   }
 }
 

@@ -14,7 +14,7 @@ class TimerWheel {
   set(item, second) {
     this.#slots.get(item.dueAt)?.delete(item);
     item.dueAt = Math.max(second, this.now);
-    if (second !== Infinity) this.#slots.set(item.dueAt, (this.#slots.get(item.dueAt) ?? new Set()).add(item));
+    if (second !== Infinity) this.#slots.getOrInsertComputed(item.dueAt, () => new Set()).add(item);
   }
 
   /** @param {number} countMax */

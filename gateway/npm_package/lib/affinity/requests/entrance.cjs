@@ -9,10 +9,10 @@ const { wrap } = require('../../base/internals.cjs');
 const { isWorker } = require('../../process/groups.cjs');
 const { endKeepAlive } = require('../../process/listeners.cjs');
 const { CloseLimits } = require('./close_limits.cjs');
-const { forwardRequest, forwardUpgrade, forwardWebSocket, hasUpgradeBody } = require('./forwarding.cjs');
+const { forwardRequest, forwardUpgrade, forwardWebSocket } = require('./forwarding.cjs');
 const { openGuest, tieToRequest } = require('../sockets/guests.cjs');
 const { callApplication, claimantOf } = require('../keys/keys.cjs');
-const { RemoteSocket, copyRequest, requestOf, urlOf } = require('./request_copy.cjs');
+const { RemoteSocket, copyRequest, hasBody, requestOf, urlOf } = require('./request_copy.cjs');
 const { delayInputEnd, onRequestOver } = require('./request_ends.cjs');
 const { refuseConnection, refuseRequest, watchResponse } = require('./responses.cjs');
 const { Refusal, keyOf } = require('../keys/rules.cjs');
@@ -76,8 +76,7 @@ class Entrance {
 
   /** @param {object} server */
   #watch(server) {
-    const entrances = entrancesByServer.get(server) ?? [];
-    entrancesByServer.set(server, entrances);
+    const entrances = entrancesByServer.getOrInsert(server, []);
     if (entrances.unshift(this) > 1) return;
     wrap(server, 'emit', (_, emit, [event, ...args]) => {
       if (!requestEvents.has(event)) return emit.call(server, event, ...args);
@@ -109,7 +108,7 @@ class Entrance {
   }
 
   get hasUnansweredRequests() {
-    return [...this.#responses].some(({ headersSent }) => !headersSent);
+    return this.#responses.values().some(({ headersSent }) => !headersSent);
   }
 
   get #isClosed() {
@@ -230,15 +229,14 @@ class Entrance {
     const [request, output, head] = args;
     const mayOpenSession = /[?&]transport=/.test(request.url); // The application may pass any path to the engine.
     const isOwnUpgrade = copy.event === 'upgrade' && !mayOpenSession;
-    const sendsBody = isOwnUpgrade && hasUpgradeBody(request);
-    const tunnel = tunnels.open(worker, isOwnUpgrade ? { ...copy, head, hasUpgradeBody: sendsBody } : copy);
+    const tunnel = tunnels.open(worker, isOwnUpgrade ? { ...copy, head, hasUpgradeBody: hasBody(request) } : copy);
     if (copy.key) this.#affinity.dependents.noteTunnel(tunnel);
     if (!request[copyKey] && this.#server) {
       this.#closeLimits.add(tunnel, request, output);
       if (this.#isClosed) this.#closeLimits.start();
     }
     if (copy.event !== 'upgrade') return forwardRequest(tunnel, request, output);
-    if (isOwnUpgrade) return forwardUpgrade(tunnel, args, sendsBody);
+    if (isOwnUpgrade) return forwardUpgrade(tunnel, args);
     return forwardWebSocket(tunnel, args, child, peers.find(({ id }) => id === worker)?.socketName ?? '');
   }
 
@@ -332,7 +330,7 @@ class Entrance {
     const { keys } = this.#affinity;
     const entry = await keys.own(copy.key).catch((failure) => keys.noteRefusal(failure, copy.key));
     if (tunnel.isDetached || (copy.key ? !entry : keys.isStopping)) return tunnel.signal('declined');
-    tunnel.signal('accepted', true);
+    tunnel.signal('accepted', true); // A front of release 0.8 needs the value.
     if (entry instanceof Refusal) return refuseConnection(tunnel.resume(), entry);
     // If the handler crashes this worker, the front must not take the request to the next worker.
     if (!this.#isForEngine(copy)) this.#affinity.workers.child?.link.flushNow();

@@ -26,20 +26,18 @@ const hopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 
 /**
  * Throws a `Refusal` if the holder may have run a request that HTTP does not allow a proxy to repeat.
- * @type {(tunnel: Tunnel, method: string | undefined) => Promise<{ isConnection: boolean } | undefined>}
- * @returns nothing unless the holder accepts. `isConnection` is false for release 0.6, which closes a tunnel after the response,
- *   and ignores the `head` of an upgrade.
+ * @type {(tunnel: Tunnel, method: string | undefined) => Promise<boolean>}
  */
-async function acceptanceOf(tunnel, method) {
-  const [verdict, value] = await within(new Promise((resolve) => {
-    for (const signal of ['accepted', 'declined', 'close']) tunnel.once(signal, (detail) => resolve([signal, detail]));
-  }), acceptTimeoutMs) ?? [];
-  if (verdict === 'accepted') return { isConnection: Boolean(value) };
+async function isAccepted(tunnel, method) {
+  const verdict = await within(new Promise((resolve) => {
+    for (const signal of ['accepted', 'declined', 'close']) tunnel.once(signal, () => resolve(signal));
+  }), acceptTimeoutMs);
+  if (verdict === 'accepted') return true;
   if (!verdict) {
     warnOnce('limit_reached', `limit reached: the holder of a key has not accepted a request within ${acceptTimeoutMs / 1000} s`);
   }
   tunnel.abort();
-  if (verdict === 'declined' || method === 'GET' || method === 'HEAD') return undefined;
+  if (verdict === 'declined' || method === 'GET' || method === 'HEAD') return false;
   throw new Refusal('unavailable');
 }
 
@@ -69,12 +67,6 @@ function relayResponse(answer, response) {
   if (/\bclose\b/i.test(answer.headers.connection ?? '')) response.shouldKeepAlive = false;
   response.sendDate = false;
   response.writeHead(Number(statusCode));
-  // These answers have no body, but the client of Node 18 waits for one if they have a Content-Length.
-  if (statusCode === 204 || statusCode === 304) {
-    answer.resume();
-    response.end();
-    return;
-  }
   // A head that has come with its body leaves in one write with it.
   const { socket } = response.req;
   setImmediate(() =>
@@ -151,11 +143,10 @@ async function forwardRequest(tunnel, request, response) {
   tieToClient(tunnel, request, response);
   if (!sendsBody) outgoing.flushHeaders();
   // With a body, the holder has not even got the head yet, so the request is as safe to repeat as a GET.
-  const acceptance = await acceptanceOf(tunnel, sendsBody ? 'GET' : request.method);
-  if (!acceptance) return false;
+  if (!await isAccepted(tunnel, sendsBody ? 'GET' : request.method)) return false;
   tunnel.on('close', () => guard(socket, () => {
     if (!response.headersSent) return tunnel.hasInputEnded ? response.destroy() : response.writeHead(502).end();
-    if (request.complete || !acceptance.isConnection || request.httpVersionMajor === 2) return;
+    if (request.complete || request.httpVersionMajor === 2) return;
     // Nobody reads the rest of the body, and only a closed connection tells the client so.
     if (response.writableFinished) socket.destroySoon();
     else response.on('finish', () => socket.destroySoon());
@@ -185,9 +176,6 @@ function pipeToClient(tunnel, socket) {
   };
 }
 
-/** @param {http.IncomingMessage} request Node 26 reads the body of an upgrade, whereas Node 24 leaves it on the socket. */
-const hasUpgradeBody = (request) => hasBody(request) && (!request.complete || request.readableLength > 0);
-
 /** @type {(tunnel: Tunnel, request: http.IncomingMessage, onEnd: () => void) => void} */
 function relayUpgradeBody(tunnel, request, onEnd) {
   let sizeBytes = 0;
@@ -207,17 +195,14 @@ function relayUpgradeBody(tunnel, request, onEnd) {
  * Forwards an upgrade that the application itself serves.
  * @param {Tunnel} tunnel
  * @param {[http.IncomingMessage, import('node:net').Socket, Buffer]} upgrade the arguments of the server's event
- * @param {boolean} sendsBody is the result of `hasUpgradeBody` that the holder has got
  * @returns {Promise<boolean>} false if the request must go to another worker
  */
-async function forwardUpgrade(tunnel, [request, socket, head], sendsBody) {
+async function forwardUpgrade(tunnel, [request, socket]) {
   tunnel.on('keepAliveSet', (args) => socket.setKeepAlive?.(...args)).once('timeoutSet', () => socket.setTimeout?.(0));
-  const acceptance = await acceptanceOf(tunnel, request.method);
-  if (!acceptance) return false;
+  if (!await isAccepted(tunnel, request.method)) return false;
   socket.allowHalfOpen = true; // The holder's socket decides whether the client's end ends both directions.
   pipeToClient(tunnel, socket);
-  if (!acceptance.isConnection) tunnel.write(head);
-  if (sendsBody) relayUpgradeBody(tunnel, request, () => socket.pipe(tunnel));
+  if (hasBody(request)) relayUpgradeBody(tunnel, request, () => socket.pipe(tunnel));
   else socket.pipe(tunnel);
   return true;
 }
@@ -231,7 +216,7 @@ async function forwardUpgrade(tunnel, [request, socket, head], sendsBody) {
  * @returns {Promise<boolean>} false if the request must go to another worker
  */
 async function forwardWebSocket(tunnel, [request, socket, head], child, socketName) {
-  if (!await acceptanceOf(tunnel, request.method)) return false;
+  if (!await isAccepted(tunnel, request.method)) return false;
   // Bytes of the holder are a refusal, or the answer of another WebSocket server of the application.
   tunnel.once('data', () => {
     tunnel.write(head);
@@ -255,4 +240,4 @@ async function forwardWebSocket(tunnel, [request, socket, head], child, socketNa
   return true;
 }
 
-module.exports = { forwardRequest, forwardUpgrade, forwardWebSocket, hasUpgradeBody };
+module.exports = { forwardRequest, forwardUpgrade, forwardWebSocket };

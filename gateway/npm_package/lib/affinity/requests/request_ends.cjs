@@ -1,5 +1,5 @@
 // Tells when a client's request is over. No single event of Node does: a body can outlast its response, and a pipelined response
-// that waits behind another gets no `close` before Node 24.
+// that waits behind another gets no `close` if an upgrade has followed it.
 'use strict';
 const { setImmediate } = require('node:timers');
 const { wrap } = require('../../base/internals.cjs');
@@ -11,11 +11,10 @@ const endDelays = new WeakMap();
 
 /** @type {(socket: import('node:net').Socket, listener: () => void) => () => void} The result removes the listener. */
 function onSocketClose(socket, listener) {
-  const listeners = closeListeners.get(socket) ?? new Set();
-  if (!closeListeners.has(socket)) {
-    closeListeners.set(socket, listeners);
+  const listeners = closeListeners.getOrInsertComputed(socket, () => {
     socket.once('close', () => listeners.forEach((notify) => notify()));
-  }
+    return new Set();
+  });
   listeners.add(listener);
   return () => listeners.delete(listener);
 }

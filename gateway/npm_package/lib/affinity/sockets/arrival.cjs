@@ -142,7 +142,6 @@ class Arrival {
     }
     // The child may have executed further commands of other nodes before it knew the socket's rooms.
     conn.child.afterRoundTrip(() => guard(conn, () => {
-      this.#cause.end();
       if (socket && commandLog.count > count) this.#apply(socket, findMissed().filter((one) => one.number > count && !one.cause));
     }));
   }
@@ -187,7 +186,7 @@ function resumeRoute(route, { key, identity, packets }, endedAt, cause) {
 /** @type {(affinity: import('../affinity.cjs').Affinity, move: Move, cause: Cause) => Promise<Verdict>} */
 async function admitMove(affinity, move, cause) {
   const { front, namespace } = move;
-  const endedAt = performance.now() - (move.ageMs ?? 0);
+  const endedAt = performance.now() - move.ageMs;
   const entry = await affinity.keys.own(move.key).catch((failure) => affinity.keys.noteRefusal(failure, move.key));
   if (entry instanceof Refusal) return 'refused';
   if (!entry) return 'declined';
@@ -200,7 +199,6 @@ async function admitMove(affinity, move, cause) {
       const route = affinity.addRouter(entrance, conn, front).routeOf(namespace);
       adopt(conn);
       tieToRequest(conn);
-      conn.once('close', cause.end.bind(cause));
       // Socket.IO gets the session after this call, and the client's next packets come in a later turn.
       process.nextTick(() => {
         if (conn.readyState === 'open') guard(conn, () => resumeRoute(route, move, endedAt, cause));
@@ -215,16 +213,14 @@ async function admitMove(affinity, move, cause) {
  * The old worker closes a client whose move is refused.
  * @type {(affinity: import('../affinity.cjs').Affinity, move: Move) => Promise<Verdict>}
  */
-async function receiveMove(affinity, move) {
+function receiveMove(affinity, move) {
   const cause = new Cause();
-  const verdict = await new Promise((resolve) => {
+  return new Promise((resolve) => {
     const client = { remoteAddress: move.handshake.connection.remoteAddress, destroy: () => resolve('refused') };
     const admit = () => guard(client, () => admitMove(affinity, move, cause).then(resolve));
     if (move.identity) cause.run(admit);
     else admit();
   });
-  if (verdict !== 'accepted') cause.end();
-  return verdict;
 }
 
 exports.Arrival = Arrival;

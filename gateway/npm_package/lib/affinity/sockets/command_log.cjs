@@ -47,9 +47,7 @@ function selects({ selection: { rooms, except } }, joinedRooms) {
  */
 function withoutListed(entries, { commands, spanMs }, endedAt) {
   const unlisted = new Set(entries.filter(({ at }) => at >= endedAt - spanMs / 2));
-  /** @type {Map<string, Entry[]>} newest first */
-  const byText = new Map(entries.map(({ text }) => [text, []]));
-  for (const entry of [...entries].reverse()) byText.get(entry.text)?.push(entry);
+  const byText = Map.groupBy(entries.toReversed(), ({ text }) => text);
   for (const [text, ageMs] of commands) {
     const equals = byText.get(text) ?? [];
     const distanceAt = (/** @type {number} */ index) => Math.abs((equals.at(index)?.at ?? Infinity) - (endedAt - ageMs));
@@ -82,13 +80,11 @@ class CommandLog {
    * @type {(command: Command, now: number, cause?: object) => Entry} Only this worker's commands have a cause (causes.cjs).
    */
   add({ selection, kind, rooms }, now, cause) {
-    const text = JSON.stringify([kind, ...[selection.rooms, selection.except, rooms].map((names) => [...names].sort())]);
+    const text = JSON.stringify([kind, ...[selection.rooms, selection.except, rooms].map((names) => names.toSorted())]);
     const entry = { selection, kind, rooms, text, at: now, number: ++this.count, cause };
     this.#entries.set(entry.number, entry);
     this.#sizeBytes += sizeOf(entry);
-    for (const place of placesOf(selection.nsp, selection.rooms)) {
-      this.#byPlace.set(place, (this.#byPlace.get(place) ?? new Set()).add(entry));
-    }
+    for (const place of placesOf(selection.nsp, selection.rooms)) this.#byPlace.getOrInsert(place, new Set()).add(entry);
     this.expire(now);
     return entry;
   }

@@ -63,11 +63,11 @@ function endIfKicked({ isGuest, front, conn }) {
 }
 
 /**
- * An id is empty if the front has not read of the socket's admission. Release 0.7 sends no `front`.
- * @type {(affinity: Affinity, note: { sockets: [namespace: string, id: string][], front?: FrontSession }) => void}
+ * An id is empty if the front has not read of the socket's admission.
+ * @type {(affinity: Affinity, note: { sockets: [namespace: string, id: string][], front: FrontSession }) => void}
  */
 function onKicked(affinity, { sockets, front }) {
-  if (front && kickedFronts.add(nameOfFront(front)).size > kickedFrontsMax) {
+  if (kickedFronts.add(nameOfFront(front)).size > kickedFrontsMax) {
     const [oldestFront] = kickedFronts;
     kickedFronts.delete(oldestFront);
   }

@@ -22,7 +22,7 @@ const { warnOnce } = require('../../base/warnings.cjs');
  * @typedef {import('../../child/fields.cjs').Frame} Frame
  * @typedef {import('../../base/internals.cjs').Socket} Socket
  * @typedef {import('./socket_route.cjs').SocketRoute} SocketRoute
- * @typedef {object} Identity What a connected socket takes along. Release 0.6 neither sends nor reads the optional members.
+ * @typedef {object} Identity What a connected socket takes along.
  * @property {string} id
  * @property {string} firstId differs from `id` if middleware has chosen the id
  * @property {string | undefined} pid
@@ -32,8 +32,8 @@ const { warnOnce } = require('../../base/warnings.cjs');
  * @property {Frame[]} connect
  * @property {Frame[][]} repeats
  * @property {Buffer} [data]
- * @property {import('./questions.cjs').Asker[]} [askers]
- * @property {import('./command_log.cjs').Receipt} [receipt]
+ * @property {import('./questions.cjs').Asker[]} askers
+ * @property {import('./command_log.cjs').Receipt} receipt
  * @typedef {object} Move
  * @property {string} key
  * @property {string} namespace
@@ -41,7 +41,7 @@ const { warnOnce } = require('../../base/warnings.cjs');
  * @property {import('../requests/request_copy.cjs').RequestCopy} handshake
  * @property {Identity} [identity] is missing if the first packet is a CONNECT
  * @property {Frame[][]} packets
- * @property {number} [ageMs] the time since the end of the old socket
+ * @property {number} ageMs the time since the end of the old socket
  */
 
 const dataBytesMax = 1 << 20;
@@ -79,7 +79,7 @@ function copyData(socket) {
 function endSockets({ sockets }, cause) {
   const handlers = sockets.flatMap((socket) => [whenHandled(socket, 'disconnecting'), whenHandled(socket, 'disconnect')]);
   for (const socket of sockets) callApplication(() => cause.run(() => closeMovedSocket(socket)));
-  return within(Promise.all(handlers), handlerWaitMs).then(() => cause.end());
+  return within(Promise.all(handlers), handlerWaitMs);
 }
 
 /**
@@ -128,7 +128,7 @@ async function moveAway(route, { key, holder: worker, holders }) {
   try {
     if (!router.isOpen) return;
     const packets = route.leave().map(({ frames }) => frames);
-    /** @type {Move} */
+    /** @type {Omit<Move, 'ageMs'>} */
     const move = { key, namespace, front: router.front, handshake: handshakeOf(router), identity, packets };
     while ((verdict = await workers.ask(worker, { kind: 'move', ...move, ageMs: performance.now() - endedAt })) === 'declined') {
       const { value: holder } = await holders.next();

@@ -109,7 +109,7 @@ class SessionRouter {
 
   /** @type {(now: number) => boolean} true if the application may still be handling a packet, or the client its answer */
   mayMakeKey(now) {
-    return now < this.exchangeAt + handlerWaitMs || [...this.routes.values()].some((route) => route.hasOpenWork);
+    return now < this.exchangeAt + handlerWaitMs || this.routes.values().some((route) => route.hasOpenWork);
   }
 
   get isOpen() {
@@ -191,10 +191,10 @@ class SessionRouter {
     else this.movedSockets?.delete(namespace);
   }
 
-  /** @param {{ namespace?: string, id?: string }} note Release 0.6 does not name the socket. */
+  /** @param {{ namespace: string, id: string }} note */
   onGuestAdmitted({ namespace, id }) {
     stopConnectTimeout(this.client);
-    if (namespace) this.noteMovedSocket(namespace, id);
+    this.noteMovedSocket(namespace, id);
   }
 
   /** @type {(namespace: string, id?: string) => void} */
@@ -270,7 +270,7 @@ class SessionRouter {
     if (routes.some((route) => route.isBusy)) return;
     const { keys, rules, workers } = this.affinity;
     const isLastClient = () => routes.some(({ lastEntry }) => lastEntry && keys.isHeld(lastEntry)
-      && ![...lastEntry.members].some((member) => member instanceof SocketRoute && member.socket && member.router !== this));
+      && !lastEntry.members.values().some((member) => member instanceof SocketRoute && member.socket && member.router !== this));
     // A stopping worker closes the connections that it carries for this worker, and many `disconnect` handlers delete an empty
     // game. So a key's last socket stays until a client has returned. A session that recovers must be saved before that.
     if (!rules.save || !workers.isRolling || this.conn.child.hasRecovery || !isLastClient()) return close();

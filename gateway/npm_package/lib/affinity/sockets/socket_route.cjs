@@ -98,7 +98,7 @@ class SocketRoute {
 
   /** The end of a running handover of one of the socket's keys. */
   get #handover() {
-    return this.#keys.isStopping ? [...this.#entries].find(({ pause }) => pause)?.pause : undefined;
+    return this.#keys.isStopping ? this.#entries.values().find(({ pause }) => pause)?.pause : undefined;
   }
 
   get isPaused() {
@@ -412,7 +412,7 @@ class SocketRoute {
 
   /** @param {(entry: HeldKey) => boolean} matches */
   hasKey(matches) {
-    return [...this.#entries].some(matches);
+    return this.#entries.values().some(matches);
   }
 
   #noteExchange() {
@@ -511,7 +511,7 @@ class SocketRoute {
   allowsOutput(packet) {
     const { type, id, data } = packet;
     const isAck = kindOf(packet) === 'ack';
-    const savedEntry = this.#keys.isStopping && isAck && [...this.#entries].find(({ isSaved }) => isSaved);
+    const savedEntry = this.#keys.isStopping && isAck && this.#entries.values().find(({ isSaved }) => isSaved);
     if (savedEntry) {
       savedEntry.pause?.then(() => this.socket && sendPacket(this.router.client, packet)); // The handover may fail.
       return false;

@@ -2,7 +2,7 @@
 // its front, and on a *carrier*: a further worker through which its WebSocket, a poll or a request passes.
 //
 // Only a holder knows whether a socket still has a key. So a draining worker asks all others about the sessions that it shares,
-// in rounds. A session counts as having a key until all of them have denied that. Release 0.6 denies nothing.
+// in rounds. A session counts as having a key until all of them have denied that.
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { sessionOf } = require('../../base/internals.cjs');
@@ -15,7 +15,7 @@ const { within } = require('../keys/waits.cjs');
  * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
  * @typedef {object} Answer
  * @property {string[]} keyedIds those of the question's sessions that have a key here
- * @property {string[]} [dismissedIds] those of its leaving sessions that this worker will close, once their work here has ended
+ * @property {string[]} dismissedIds those of its leaving sessions that this worker will close, once their work here has ended
  * @property {number} carriedCount the sessions whose WebSocket the asker carries, and must wait for
  * @property {string} place where this worker shares its port, or an empty string
  * @property {boolean} isStopping
@@ -68,7 +68,7 @@ class Dependents {
 
   /** @type {(id: string) => Connection | undefined} */
   #sessionOf(id) {
-    return [...this.#lifetime.engines.keys()].map((engine) => sessionOf(engine, id)).find(Boolean);
+    return this.#lifetime.engines.keys().map((engine) => sessionOf(engine, id)).find(Boolean);
   }
 
   get #sessions() {
@@ -134,12 +134,12 @@ class Dependents {
   /** @type {(conn: Connection, since: number) => boolean} A socket that has moved since then may have been missed. */
   #hasKeyHere({ router }, since) {
     if (!router) return false;
-    return router.moveCount > 0 || router.movedAt >= since || [...router.routes.values()].some((one) => one.hasKey(this.#isLive));
+    return router.moveCount > 0 || router.movedAt >= since || router.routes.values().some((one) => one.hasKey(this.#isLive));
   }
 
   // -- at the other workers --
 
-  /** @type {(question: { ids: string[], leavingIds?: string[], mayDismiss: boolean }, asker: string) => Promise<Answer>} */
+  /** @type {(question: { ids: string[], leavingIds: string[], mayDismiss: boolean }, asker: string) => Promise<Answer>} */
   async #answer({ ids, leavingIds, mayDismiss }, asker) {
     await this.#checkReleasedKeys();
     const { drain, keys: { isStopping }, rules } = this.#affinity;
@@ -195,7 +195,7 @@ class Dependents {
     }
     for (const worker of this.#answers.keys()) if (!workers.includes(worker)) this.#answers.delete(worker);
     const nextAt = startedAt + roundMs + ids.length * workers.length / idsPerMsMax;
-    const pollCount = [...pollIds].filter((id) => !keylessIds.has(id)).length;
+    const pollCount = pollIds.difference(keylessIds).size;
     this.#round = { startedAt, nextAt, keylessIds, idleIds, pollCount };
   }
 
@@ -240,7 +240,7 @@ class Dependents {
   /** The clients whose carrier this worker is. */
   get foreignCount() {
     const ownCount = this.#tunnels.size + this.#round.pollCount;
-    return [...this.#answers.values()].reduce((sum, answer) => sum + (answer?.carriedCount ?? 0), ownCount);
+    return this.#answers.values().reduce((sum, answer) => sum + (answer?.carriedCount ?? 0), ownCount);
   }
 
   /** The answers of the workers that listen on the same port. */
@@ -257,7 +257,7 @@ class Dependents {
 
   /** True if a worker has yet to name its clients, or if its players need this worker to keep the port open. */
   get isNeededByPeer() {
-    if ([...this.#awaitedWorkers].some((worker) => !this.#answers.has(worker))) return true;
+    if (this.#awaitedWorkers.values().some((worker) => !this.#answers.has(worker))) return true;
     return !this.#affinity.drain.hasLeftPorts && !this.isPortServed && this.#siblingAnswers.some(({ needsPort }) => needsPort);
   }
 }

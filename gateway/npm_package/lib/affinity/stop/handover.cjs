@@ -145,7 +145,7 @@ class Handover {
    */
   run(spreadMs = 0, workDeadline = undefined) {
     this.#limitWork(workDeadline);
-    const memberCount = [...this.#keys.held.values()].reduce((sum, { members }) => sum + members.size, 1);
+    const memberCount = this.#keys.held.values().reduce((sum, { members }) => sum + members.size, 1);
     this.#paceMs = Math.min(paceMsMax, Math.min(spreadMs, handoverMs / 2) / memberCount);
     this.#keys.setStopping(true);
     return (this.running ??= (this.#affinity.rules.save ? this.#handOverAll() : this.#drain()).then((handedOver) => {
@@ -172,7 +172,7 @@ class Handover {
 
   /** @type {(entry: HeldKey, member: import('../keys/keys.cjs').Member) => void} */
   noteMember(entry, { router }) {
-    if (router) this.#entriesByRouter?.set(router, (this.#entriesByRouter.get(router) ?? new Set()).add(entry));
+    if (router) this.#entriesByRouter?.getOrInsert(router, new Set()).add(entry);
   }
 
   /**
@@ -354,7 +354,7 @@ class Handover {
     for (let saves; (saves = otherSaves()).length > 0;) await Promise.all(saves);
     // A key without state, such as that of a finished game, is no reason to close the players of a game that must stay.
     const hasFailed = (/** @type {HeldKey} */ other) => this.#copiedEntries.get(other) === false;
-    if (!value && [...members].some(({ router }) => this.#heldKeysOf(router).some(hasFailed))) return false;
+    if (!value && members.values().some(({ router }) => this.#heldKeysOf(router).some(hasFailed))) return false;
     let isGiven = false;
     while (this.#keys.isHeld(entry)) {
       isGiven = true;
@@ -406,7 +406,7 @@ class Handover {
       while (this.#sendingBytes > sendingBytesMax) await this.#progress.until(() => this.#sendingBytes <= sendingBytesMax);
       this.#sendingBytes += value.length;
       const pendingAnswer = this.#ask(worker, { kind: 'restore', key, value }).then((answer) => ({ answer }));
-      const hasOtherTaker = () => [...this.#takers.keys()].some((id) => id !== worker && !failedWorkers.has(id));
+      const hasOtherTaker = () => this.#takers.keys().some((id) => id !== worker && !failedWorkers.has(id));
       let result;
       do result = await within(pendingAnswer, takerAnswerMs); while (!result && !hasOtherTaker());
       this.#sendingBytes -= value.length;
@@ -439,7 +439,7 @@ class Handover {
     if (!this.#takesKeys) return false;
     if (this.#incoming.has(key) || this.#keys.held.has(key)) return 'the other worker already has this key';
     const { rules } = this.#affinity;
-    const restored = new Promise((resolve) => resolve(rules.restore?.(applicationKey(rules, key), unpack(value))))
+    const restored = Promise.try(() => rules.restore?.(applicationKey(rules, key), unpack(value)))
       .then(() => '', (failure) => `restore has failed: ${textOf(failure)}`);
     this.#incoming.set(key, { sender, restored });
     return restored;
