@@ -13,16 +13,9 @@ export default [
       'prefer-const': 'error',
     },
   },
-  {
-    // The npm packages run on Node 18, and so do their tests and the helpers of those.
-    ignores: ['tests/{bench,browser,tidy}/**'],
-    rules: {
-      'no-restricted-properties': ['error', ...['toReversed', 'toSorted', 'toSpliced', 'groupBy', 'withResolvers', 'fromAsync']
-        .map((property) => ({ property, message: 'Node 18 lacks it.' }))],
-    },
-  },
   { ignores: ['**/web/**', 'gateway/client_module/**'], languageOptions: { globals: globals.nodeBuiltin } },
-  { files: ['gateway/client_module/**'], languageOptions: { globals: globals['shared-node-browser'] } },
+  // The client module runs in users' browsers, which may be old.
+  { files: ['gateway/client_module/**'], languageOptions: { ecmaVersion: 2020, globals: globals['shared-node-browser'] } },
   { files: ['**/*.cjs'], languageOptions: { globals: globals.node } },
   { files: ['**/web/**', 'tests/browser/**'], languageOptions: { globals: globals.browser } },
 ];

@@ -53,10 +53,7 @@ class tidy(unittest.TestCase):
             for settings in (".clang-format", ".clang-tidy"):
                 Path(folder, settings).write_text((ROOT / settings).read_text())
             with contextlib.redirect_stdout(io.StringIO()):
-                try:
-                    return check(tree(folder))
-                except Skipped as reason:
-                    self.skipTest(str(reason))
+                return check(tree(folder))
 
     def expect(self, check, words, changes, without=()):
         self.assertEqual(self.problems(check), [])
@@ -66,7 +63,7 @@ class tidy(unittest.TestCase):
     # Each test below: the good tree has no problem, the change brings the named one.
 
     def test_format(self):
-        self.expect(format.check, "runtime/base/word.cpp:1", {"runtime/base/word.cpp": "int  f( ){return 1 ;}\n"})
+        self.expect_only_in_new_files(format.check, ":1: not as clang-format", ["runtime/base/a.cpp"], "int  f( ){return 1 ;}\n")
 
     def test_clang_tidy(self):
         self.expect(clang_tidy.check, "readability-identifier-naming",
@@ -111,6 +108,11 @@ class tidy(unittest.TestCase):
         text = '#pragma once\n#include "runtime/base/word.hpp"\nconsteval int one() { return 1; }\n'
         self.assertEqual(self.problems(clang_tidy.check, {"actors/alone.hpp": text}), [])
 
+    def test_compilers_have_the_library_of_cpp23(self):
+        text = "#pragma once\n#include <generator>\nstd::generator<int> numbers();\n"
+        for check in (clang_tidy.check, headers.check, warnings.check):
+            self.assertEqual(self.problems(check, {"actors/include/gossamer/numbers.hpp": text}), [])
+
     def test_clang_tidy_allows_copied_arguments_in_programs_only(self):
         text = "struct text { text(const text&); int size() const; };\nint size(text t) { return t.size(); }\n"
         self.expect(clang_tidy.check, "unnecessary-value-param", {"gateway/server/main.cpp": text})
@@ -129,6 +131,17 @@ class tidy(unittest.TestCase):
         good = "import { exit } from 'node:process';\nimport { size } from './exempted.mjs';\nexit(size);\n"
         self.expect_only_in_new_files(scripts.types, "TS2345", ["deploy/a.mjs"], text, {"tests/a.mjs": text, "deploy/good.mjs": good})
 
+    def test_only_the_client_module_is_held_to_old_javascript(self):
+        module = "gateway/client_module/gossamer.mjs"
+        for text, words in (("export const last = [1].at(-1);\n", "TS2550"), ("export const size = 1_000;\n", "Parsing error")):
+            self.assertEqual(self.problems(scripts.package, {"gateway/npm_package/a.mjs": text}), [])
+            self.assertIn(words, "".join(self.problems(scripts.client, {module: text})))
+
+    def test_only_the_scripts_of_instances_are_held_to_old_python(self):
+        text = "type Size = int\n"
+        self.assertEqual(self.problems(scripts.ruff, {"deploy/terraform/a.py": text}), [])
+        self.expect(scripts.ruff, "Python 3.11", {"deploy/terraform/instance/a.py": text})
+
     def test_python_types(self):
         text = "size = 1\ndef same(x):\n    return x\n"
         self.expect_only_in_new_files(scripts.types, "no-untyped-def", ["deploy/a.py", "examples/a.py"], text,
@@ -145,9 +158,8 @@ class tidy(unittest.TestCase):
 
     def test_missing_tools(self):
         with mock.patch("shutil.which", return_value=None), mock.patch.object(scripts, "PYTHON_TOOLS", ROOT / "nothing"):
-            for name in ("format", "clang_tidy"):
-                self.assertEqual(self.problems(lambda files: main([name, files.root])), 77)
-            for check in (shell.check, headers.check, warnings.check, scripts.eslint, scripts.ruff, scripts.types):
+            for check in (format.check, clang_tidy.check, shell.check, headers.check, warnings.check, scripts.eslint,
+                          scripts.ruff, scripts.types):
                 self.assertRaises(SystemExit, self.problems, check)
 
     def test_empty_tree(self):
@@ -442,10 +454,6 @@ if __name__ == "__main__":
         for variable in ("GOSSAMER_TIDY", "GOSSAMER_TIDY_BASE", "GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"):
             os.environ.pop(variable, None)
         from checks import changes, clang_tidy, format, headers, layers, lengths, parity, scripts, shape, shell, warnings
-        from checks.tools import Skipped
         from checks.tree import tree
         from tidy import main
-        result = unittest.main(exit=False).result
-        for test, reason in result.skipped:
-            print(f"{test}: skipped: {reason}")
-        sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0 if result.testsRun else 1)
+        unittest.main()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs one check of the house style on a tree: tidy.py CHECK [ROOT].
 
-Prints one line per problem and exits with 1 if there is any, or with 77 if the check is skipped. Needs no build folder.
+Prints one line per problem and exits with 1 if there is any. Needs no build folder.
 """
 
 import sys
@@ -9,7 +9,6 @@ import time
 from pathlib import Path
 
 from checks import clang_tidy, format, headers, layers, lengths, parity, scripts, shape, shell, warnings
-from checks.tools import Skipped
 from checks.tree import CODE, tree
 
 CHECKS = {
@@ -41,11 +40,7 @@ def main(arguments):
     if not files.named(".cpp", below=CODE):
         print(f"tidy: {root} has no sources in {', '.join(CODE)}", file=sys.stderr)
         return 2
-    try:
-        problems = CHECKS[name](files)
-    except Skipped as reason:
-        print(f"{name}: skipped: {reason}")
-        return 77
+    problems = CHECKS[name](files)
     for problem in problems:
         print(problem)
     print(f"{name}: {len(problems)} problems, {time.monotonic() - started:.1f} s")

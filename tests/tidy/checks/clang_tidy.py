@@ -3,18 +3,19 @@
 changes.py says which files count as changed. GOSSAMER_TIDY=all checks the whole tree, in half an hour or more.
 """
 
+import itertools
 import re
 from pathlib import Path
 
 from .changes import changed
 from .layers import heavy
-from .tools import compile_flags, find_or_skip, has_passed, input_hash, run_cached
+from .tools import CLANG_VERSION, compile_flags, failures, find, gcc_library_flag, input_hash, run_cached
 from .tree import CODE
 
 MUST_NOT_COMPILE = "tests/wrong_programs/"
 # Tests and examples write handlers as the manual does: they take their arguments by value.
 IN_PROGRAMS = "-performance-unnecessary-value-param"
-BATCH_MAX = 12
+BATCH_MAX = 48
 NO_CODE = re.compile(r"\s*(//|#include|#pragma once|$)")
 STRING_MACRO = re.compile(r'\b([A-Z][A-Z0-9_]+)="\$')
 
@@ -47,20 +48,27 @@ def string_macros(tree, name):
     return [f'-D{macro}="x"' for macro in sorted(macros)]
 
 
+def group_of(tree, name):
+    """A program or a header stands alone. The product's sources belong to the nearest CMakeLists.txt, and others to their folder."""
+    if not name.endswith(".cpp") or re.search(r"int main\(|LLVMFuzzerTestOneInput", tree.text(name)):
+        return name
+    libraries = (folder for folder in Path(name).parents[:-1] if tree.has(str(folder / "CMakeLists.txt")))
+    return next(libraries, Path(name).parent) if name.split("/")[0] in CODE else Path(name).parent
+
+
 def batches(tree, names):
-    """Most of the time goes to the headers of libraries. So the sources of a folder share a translation unit, as in the build."""
-    folders = {}
+    """Most of the time goes to the headers of libraries. So related sources share a translation unit, as in the build."""
+    groups = {}
     for name in names:
-        stands_alone = not name.endswith(".cpp") or re.search(r"int main\(|LLVMFuzzerTestOneInput", tree.text(name))
-        folders.setdefault(name if stands_alone else str(Path(name).parent), []).append(name)
-    return [group[i:i + BATCH_MAX] for group in folders.values() for i in range(0, len(group), BATCH_MAX)]
+        groups.setdefault(group_of(tree, name), []).append(name)
+    return [batch for group in groups.values() for batch in itertools.batched(group, BATCH_MAX, strict=False)]
 
 
 def job_of(tree, tool, linted, batch):
     *others, last = batch
     settings = tree.root / ".clang-tidy"
-    flags = [flag for flag in compile_flags(tree.root, "c++2b") if not flag.startswith("-W")]
-    flags += [*string_macros(tree, last), "-x", "c++", "-Wno-pragma-once-outside-header"]
+    flags = [flag for flag in compile_flags(tree.root) if not flag.startswith("-W")]
+    flags += [gcc_library_flag(), *string_macros(tree, last), "-x", "c++", "-Wno-everything"]
     flags += [word for name in others for word in ("-include", str(tree.root / name))]
     files = sorted({file for name in batch for file in tree.closure(name) if file in linted})
     left_out = (["-bugprone-suspicious-include"] if others else []) + ([] if last.split("/")[0] in CODE else [IN_PROGRAMS])
@@ -71,12 +79,17 @@ def job_of(tree, tool, linted, batch):
 
 
 def check(tree):
-    tool = find_or_skip("clang-tidy-14")
+    tool = find(f"clang-tidy-{CLANG_VERSION}")
     linted = set(candidates(tree))
-    touched = changed(tree) & linted
-    jobs = [(batch, job_of(tree, tool, linted, batch)) for batch in batches(tree, units(tree, touched))]
-    if not run_cached([job for _, job in jobs], "clang-tidy"):
-        return []
-    # Private names of two sources may clash, so only a file by itself can fail.
-    suspects = [name for batch, job in jobs if not has_passed(job) for name in batch]
-    return run_cached([job_of(tree, tool, linted, [name]) for name in suspects], "clang-tidy, one by one")
+    problems, waiting = [], batches(tree, units(tree, changed(tree) & linted))
+    while waiting:
+        outputs = run_cached([job_of(tree, tool, linted, batch) for batch in waiting], "clang-tidy")
+        halves = []
+        for batch, output in zip(waiting, outputs, strict=True):
+            # Private names of two sources may clash, so only a file by itself can fail to compile.
+            if len(batch) > 1 and "[clang-diagnostic-error]" in output:
+                halves += [batch[:len(batch) // 2], batch[len(batch) // 2:]]
+            else:
+                problems += failures([output])
+        waiting = halves
+    return problems

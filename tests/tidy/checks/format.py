@@ -1,16 +1,16 @@
-"""clang-format agrees with every C++ file."""
+"""clang-format agrees with every C++ file that exempt.txt does not list."""
 
 import re
 import subprocess
 
-from .tools import find_or_skip
+from .tools import CLANG_VERSION, find
 
 BATCH = 40
 
 
 def check(tree):
-    tool = find_or_skip("clang-format-14")
-    names = tree.named(".hpp", ".cpp", ".h")
+    tool = find(f"clang-format-{CLANG_VERSION}")
+    names = [name for name in tree.named(".hpp", ".cpp", ".h") if name not in tree.exempt]
     problems = []
     for start in range(0, len(names), BATCH):
         command = [tool, "--dry-run", "-Werror", "--ferror-limit=1", *names[start : start + BATCH]]

@@ -5,7 +5,7 @@ are compiled here if they have changed, one translation unit each, syntax only.
 """
 
 from .changes import changed
-from .tools import compile_flags, find, input_hash, run_cached
+from .tools import compile_flags, failures, find, input_hash, run_cached
 from .tree import CODE
 
 
@@ -30,4 +30,4 @@ def check(tree):
         unit = f'#include "{name}"\n#include "{name}"\n'
         jobs.append((input_hash(tree, name, compiler, "header alone", *flags), [compiler, *flags], unit))
     print(f"the build compiles {len(built)} headers alone")
-    return problems + run_cached(jobs, "headers")
+    return problems + failures(run_cached(jobs, "headers"))

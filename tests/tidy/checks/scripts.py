@@ -55,7 +55,7 @@ def ruff(tree):
     return problems_of([*command, *names], tree.root) if names else []
 
 
-def tsc(tree, names, library_check="skipLibCheck"):
+def tsc(tree, names, target="es2026", library_check="skipLibCheck"):
     def is_exempt(problem):
         """tsc also checks imported files. Syntax errors (TS1xxx) always count, because they stop the type check."""
         match = DIAGNOSTIC.match(problem)
@@ -64,7 +64,7 @@ def tsc(tree, names, library_check="skipLibCheck"):
     print(f"tsc: {len(names)} files")
     if not names:
         return []
-    options = {"allowJs": True, "checkJs": True, "strict": True, "noEmit": True, library_check: True, "target": "es2022",
+    options = {"allowJs": True, "checkJs": True, "strict": True, "noEmit": True, library_check: True, "target": target,
                "module": "preserve", "moduleDetection": "force", "typeRoots": [str(NODE_TOOLS / "@types")], "types": ["node"],
                "paths": {"*": [f"{NODE_TOOLS}/@types/*", f"{NODE_TOOLS}/*"]}}  # where the examples find their packages
     files = [str(HERE / "own_packages.d.ts"), *(str(tree.root / name) for name in names)]
@@ -92,7 +92,7 @@ def mypy(tree, names):
 def client(tree):
     """Checks the client module alone, which is quick enough for every run. Unlike `types`, this also checks its declarations."""
     names = ["gateway/client_module/gossamer.mjs"]
-    return eslint(tree, names) + tsc(tree, names, "skipDefaultLibCheck")
+    return eslint(tree, names) + tsc(tree, names, "es2020", "skipDefaultLibCheck")
 
 
 def package(tree):

@@ -10,10 +10,8 @@ from functools import cache
 from pathlib import Path
 
 STORE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "gossamer" / "tidy"
-
-
-class Skipped(Exception):
-    """A check cannot run on this system."""
+CLANG_VERSION = 22  # Each version formats and warns differently.
+OUTPUT_MAX = 4000  # characters
 
 
 @cache
@@ -21,18 +19,9 @@ def version(tool):
     return subprocess.run([tool, "--version"], capture_output=True, text=True, check=True).stdout
 
 
-def find(*names):
-    """The first of these programs that is there."""
-    for name in names:
-        if shutil.which(name):
-            return name
-    raise SystemExit(f"tidy: none of {', '.join(names)} is installed; deploy/install-deps.sh --tests does that")
-
-
-def find_or_skip(name):
-    """For the tools of clang 14: other versions format and warn differently, and Debian 13 does not have this one."""
+def find(name):
     if not shutil.which(name):
-        raise Skipped(f"{name} is not installed, and other versions give other results")
+        raise SystemExit(f"tidy: {name} is not installed; tests/tidy/README.md says how to install it")
     return name
 
 
@@ -47,10 +36,16 @@ def problems_of(command, folder, findings=(1,), env=None):
     return problems
 
 
-def compile_flags(root, standard="c++20"):
-    """The default standard is the oldest that the public headers support."""
+@cache
+def gcc_library_flag():
+    """Makes clang use the standard library of g++. By itself, it takes the newest one under /usr/lib."""
+    library = subprocess.check_output([find("g++"), "-print-libgcc-file-name"], text=True).strip()
+    return f"--gcc-install-dir={Path(library).resolve().parent}"
+
+
+def compile_flags(root):
     public = sorted({*Path(root).glob("*/include"), *Path(root).glob("*/*/include")})
-    return [f"-std={standard}", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED",
+    return ["-std=c++23", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED",
             "-Wall", "-Wextra", "-isystem", "/usr/include/postgresql"]
 
 
@@ -62,26 +57,27 @@ def input_hash(tree, name, tool, *settings):
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
-def has_passed(job):
-    return (STORE / job[0]).exists()
-
-
 def run_cached(jobs, what):
-    """Runs (hash, command, stdin) jobs; returns the output of those that fail. Only success is remembered."""
+    """Runs (hash, command, stdin) jobs; returns the output of each, which is empty if it passes. Only success is remembered."""
     STORE.mkdir(parents=True, exist_ok=True)
 
     def run(job):
         key, command, text = job
         if (STORE / key).exists():
-            return None
+            return ""
         done = subprocess.run(command, input=text, capture_output=True, text=True)
         if done.returncode == 0:
             (STORE / key).touch()
-            return None
-        return (done.stdout + done.stderr)[:4000] or f"{' '.join(command)} failed with status {done.returncode}"
+            return ""
+        return done.stdout + done.stderr or f"{' '.join(command)} failed with status {done.returncode}"
 
-    known = sum(map(has_passed, jobs))
+    known = sum((STORE / key).exists() for key, _, _ in jobs)
     with ThreadPoolExecutor(max_workers=int(os.environ.get("GOSSAMER_TIDY_JOBS", "2"))) as pool:
-        failures = [output for output in pool.map(run, jobs) if output is not None]
+        outputs = list(pool.map(run, jobs))
     print(f"{what}: {len(jobs)} units, {known} unchanged since they last passed")
-    return failures
+    return outputs
+
+
+def failures(outputs):
+    """The beginning of each output that is not empty."""
+    return [output[:OUTPUT_MAX] for output in outputs if output]
