@@ -51,9 +51,8 @@ if(CAF_FOUND AND NOT TARGET caf::core)
   set_target_properties(caf::core PROPERTIES IMPORTED_LOCATION ${CAF_CORE_LIBRARY}
                         INTERFACE_INCLUDE_DIRECTORIES ${CAF_INCLUDE_DIR})
   target_link_libraries(caf::core INTERFACE Threads::Threads)
-  # CAF dereferences a null pointer to an empty tuple when it spawns an actor from a function without arguments. From GCC 15 on,
-  # libstdc++ would end an unoptimised program there.
-  target_compile_definitions(caf::core INTERFACE _GLIBCXX_NO_ASSERTIONS)
+  # CAF includes its own headers with quotes, so this folder comes first in any order of the other folders.
+  target_compile_options(caf::core INTERFACE "-iquote${CMAKE_CURRENT_LIST_DIR}/caf_patch")
   if(CAF_INCLUDE_DIR STREQUAL "${gossamer_user_folder}/caf/include")
     # The loader does not search this folder, and CMake removes its own run path from a program that it installs.
     target_link_options(caf::core INTERFACE "LINKER:-rpath,${gossamer_user_folder}/caf/lib")

@@ -1,5 +1,5 @@
 # Checks which requests of find_package this build's version file accepts. `version` is the project's version.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # An empty package file stands in for the real one, which needs a compiler and an installation.
 set(package ${gossamer_build}/tests/consumer/versions)
@@ -17,7 +17,7 @@ function(expect wanted)
   endif()
 endfunction()
 
-foreach(request 0.1 0.1.0 0.2 0.3 0.4 ${version} 0.1...${version})
+foreach(request 0.8 0.8.0 ${version} 0.8...${version})
   expect(TRUE ${request})
 endforeach()
 expect(TRUE)
@@ -28,6 +28,6 @@ list(POP_FRONT parts major minor patch)
 foreach(part major minor patch)
   math(EXPR next_${part} "${${part}} + 1")
 endforeach()
-foreach(request ${major}.${minor}.${next_patch} ${major}.${next_minor} ${next_major}.0 0.1...<0.4)
+foreach(request ${major}.${minor}.${next_patch} ${major}.${next_minor} ${next_major}.0 0.8...<0.9)
   expect(FALSE ${request})
 endforeach()
