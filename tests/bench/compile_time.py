@@ -45,7 +45,7 @@ def seconds(command, text):
 
 def main():
     folders = sorted({*ROOT.glob("*/include"), *ROOT.glob("*/*/include")})
-    command = [sys.argv[1] if len(sys.argv) > 1 else "g++", "-std=c++20", *(f"-I{folder}" for folder in folders)]
+    command = [sys.argv[1] if len(sys.argv) > 1 else "g++", "-std=c++23", *(f"-I{folder}" for folder in folders)]
     units = {name: "".join(f"#include <{header}>\n" for header in headers) for name, headers in UNITS.items()}
     best = {name: seconds(command, text) for name, text in units.items()}
     for _ in range(ROUNDS):

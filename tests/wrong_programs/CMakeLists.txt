@@ -9,5 +9,4 @@ endif()
 
 # Single lines that must not compile, among lines that must.
 list(TRANSFORM public PREPEND -I)
-gossamer_suite(refused_code COMMAND ${python} refused.py ${CMAKE_CXX_COMPILER} ${CMAKE_CXX_COMPILER_VERSION} ${public}
-  TIER full LABEL slow)
+gossamer_suite(refused_code COMMAND ${python} refused.py ${CMAKE_CXX_COMPILER} ${public} TIER full LABEL slow)

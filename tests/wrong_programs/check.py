@@ -10,6 +10,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 SAYS = "gossamer: "
+FIRST_HEADERS = ("server", "actors", "http", "parser", "testing", "tokens", "redis_emitter")
 
 
 def errors_of(command, source, standard):
@@ -51,7 +52,7 @@ def main():
     command = [compiler, *(f"-I{folder}" for folder in folders)]
     source = HERE / "wrong.cpp"
     all_cases = list(cases(source.read_text().splitlines()))
-    _, output = errors_of(command, str(source), "c++20")
+    _, output = errors_of(command, str(source), "c++23")
     first = first_errors(output, source.name, [start for _, start, _ in all_cases])
     wrong = 0
     for name, start, expected in all_cases:
@@ -59,17 +60,18 @@ def main():
         if f"{SAYS}{expected}" not in said:
             print(f"{name}: expected '{expected}', the compiler said first: {said}")
             wrong += 1
-    _, output = errors_of(command, str(HERE / "without_http.cpp"), "c++20")
+    _, output = errors_of(command, str(HERE / "without_http.cpp"), "c++23")
     said = next((line for line in output if "error: " in line), "nothing")
     if f"{SAYS}include <gossamer/http.hpp>" not in said:
         print(f"without_http.cpp: the compiler said first: {said}")
         wrong += 1
-    _, output = errors_of([*command, "-fmax-errors=1"], str(source), "c++17")
-    said = next((line for line in output if "error: " in line), "nothing")
-    if f"{SAYS}C++20" not in said:
-        print(f"C++17: the compiler said first: {said}")
-        wrong += 1
-    print(f"{len(all_cases) + 2} wrong programs, {wrong} with a message that is not ours")
+    for header in FIRST_HEADERS:
+        _, output = errors_of([*command, "-fmax-errors=1", "-include", f"gossamer/{header}.hpp"], "/dev/null", "c++20")
+        said = next((line for line in output if "error: " in line), "nothing")
+        if f"{SAYS}C++23" not in said:
+            print(f"{header}.hpp in C++20: the compiler said first: {said}")
+            wrong += 1
+    print(f"{len(all_cases) + 1 + len(FIRST_HEADERS)} wrong programs, {wrong} with a message that is not ours")
     return 1 if wrong else 0
 
 

@@ -76,7 +76,6 @@ gossamer::task<> asks(gossamer::socket s, caf::actor desk) {
   gossamer::request(s, desk, std::chrono::seconds(1), order{"ACME", 1}).then([](gossamer::result<int>) {});
   (void)co_await gossamer::request(s, desk, std::chrono::seconds(1), named).as<int>();
   (void)gossamer::request(s, desk, std::chrono::seconds(1));  // refused: a request needs at least one value
-  (void)co_await gossamer::request(s, desk, std::chrono::seconds(1), order{"ACME", 1}).as<double>();  // refused by g++ 12: would destroy this temporary twice
 }
 
 using pricer = caf::typed_actor<caf::replies_to<std::string>::with<double>, caf::replies_to<caf::get_atom, std::int64_t>::with<int>>;
@@ -98,16 +97,10 @@ void supervises(gossamer::server& io) {
 gossamer::task<> waits(gossamer::server& io, gossamer::socket s, std::string text) {
   const order named{"ACME", 1};
   (void)co_await s.ask(place, named);
+  (void)co_await s.ask(place, order{"ACME", 1});
   (void)co_await s.ask<int>("place", std::string("ACME"));
-  (void)co_await io.blocking(std::function<int()>([text] { return 1; }));  // refused by g++ 12: would destroy this lambda twice
-  auto later = io.blocking([text] { return text; });
-  (void)co_await later;
-  (void)co_await io.emit_with_ack(place, order{"ACME", 1});  // refused by g++ 12: would destroy this temporary twice
-  co_await io.blocking([&] { text += "."; });
-  (void)co_await s.ask(place, order{"ACME", 1});         // refused by g++ 12: would destroy this temporary twice
-  (void)co_await s.ask<bool>("place", 2, order{"ACME", 1});  // refused by g++ 12: would destroy this temporary twice
+  (void)co_await io.blocking([text] { return text; });
+  co_await gossamer::completion<>([owned = std::make_unique<int>()](auto done) { done(); });
   (void)co_await io.in({"a", text}).except({"b"}).count_sockets();
-  co_await gossamer::completion<>([text](auto) {});      // refused by g++ 12: would destroy this lambda twice
   (void)co_await io.emit_with_ack(place, 1.5);           // refused: these values have other types than the event's arguments
-  co_await io.blocking([text] { (void)text.size(); });   // refused by g++ 12: would destroy this lambda twice
 }

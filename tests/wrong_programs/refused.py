@@ -1,6 +1,6 @@
 """Compiles refused*.cpp, and compares the compiler's complaints with the comments in them.
 
-refused.py COMPILER VERSION [flag...]
+refused.py COMPILER [flag...]
 """
 
 import pathlib
@@ -9,15 +9,13 @@ import subprocess
 import sys
 
 SOURCES = sorted(pathlib.Path(__file__).parent.glob("refused*.cpp"))
-MARK = re.compile(r"// refused( by g\+\+ 12)?: (.*)$")
+MARK = re.compile(r"// refused: (.*)$")
 
 
-def check(source, compiler, version, *flags):
-    is_old = "clang" not in compiler and int(version.split(".")[0]) < 13
+def check(source, compiler, *flags):
     lines = source.read_text().splitlines()
-    wanted = {number: mark[2] for number, line in enumerate(lines, 1)
-              if (mark := MARK.search(line)) and (is_old or not mark[1])}
-    command = [compiler, "-std=c++20", "-fsyntax-only", "-ftemplate-backtrace-limit=0", "-fno-diagnostics-color", *flags, str(source)]
+    wanted = {number: mark[1] for number, line in enumerate(lines, 1) if (mark := MARK.search(line))}
+    command = [compiler, "-std=c++23", "-fsyntax-only", "-ftemplate-backtrace-limit=0", "-fno-diagnostics-color", *flags, str(source)]
     said = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False).stderr
     found = {}
     number = 0  # of the last line of the file that was mentioned; for clang it comes after the complaint

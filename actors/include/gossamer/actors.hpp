@@ -32,10 +32,6 @@
 //     });
 #pragma once
 
-#if __cplusplus < 202002L
-#error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
-#endif
-
 #include "gossamer/detail/data_types.hpp"
 #include "gossamer/detail/format.hpp"
 #include "gossamer/detail/typed_actors.hpp"
@@ -330,30 +326,10 @@ class [[nodiscard]] actor_request {
   std::chrono::milliseconds timeout_;
 };
 
-/// An older name of `actor_request`, which released programs use.
-using socket_request = actor_request;
-
 namespace detail {
-/// The result of `request`. It refuses an await in which g++ 12 would destroy an argument twice
-/// (see task.hpp). A request in a variable has outlived the temporaries of its arguments, so it can
-/// always be awaited.
-template <await_hazard Hazard>
-class [[nodiscard]] prepared_request : public actor_request {
- public:
-  using actor_request::actor_request;
-  template <class T>
-  [[nodiscard]] task<result<T>> as() & {
-    return actor_request::as<T>();
-  }
-  template <class T>
-  [[nodiscard]] checked_task<result<T>, Hazard> as() && {
-    return actor_request::as<T>();
-  }
-};
 template <class Handle, class... Ts>
-[[nodiscard]] prepared_request<hazard_of_values<Ts...>> prepare_request(
-    const requester& origin, const Handle& target, std::chrono::milliseconds timeout,
-    Ts&&... values) {
+[[nodiscard]] actor_request prepare_request(const requester& origin, const Handle& target,
+                                            std::chrono::milliseconds timeout, Ts&&... values) {
   static_assert(sizeof...(Ts) != 0, "gossamer: a request needs at least one value");
   static_assert(takes_message<Handle, caf::detail::strip_and_convert_t<Ts>...>,
                 "gossamer: this typed actor has no signature for the values of the request");
@@ -364,15 +340,15 @@ template <class Handle, class... Ts>
 
 /// Asks an actor on behalf of a socket. The actor sees the socket as the sender. Any thread.
 template <class Handle, class... Ts>
-[[nodiscard]] auto request(const socket& on_behalf_of, const Handle& target,
-                           std::chrono::milliseconds timeout, Ts&&... values) {
+[[nodiscard]] actor_request request(const socket& on_behalf_of, const Handle& target,
+                                    std::chrono::milliseconds timeout, Ts&&... values) {
   return detail::prepare_request(on_behalf_of.ref(), target, timeout, std::forward<Ts>(values)...);
 }
 /// Asks an actor from code that has no socket: routes, handshake middleware and functions of
 /// `server::after`. The answer comes on the lane of the caller.
 template <class Handle, class... Ts>
-[[nodiscard]] auto request(const nsp& on_behalf_of, const Handle& target,
-                           std::chrono::milliseconds timeout, Ts&&... values) {
+[[nodiscard]] actor_request request(const nsp& on_behalf_of, const Handle& target,
+                                    std::chrono::milliseconds timeout, Ts&&... values) {
   return detail::prepare_request(on_behalf_of.ref(), target, timeout, std::forward<Ts>(values)...);
 }
 

@@ -15,7 +15,6 @@
 
 #include <boost/asio/async_result.hpp>
 
-#include <memory>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -86,20 +85,12 @@ class boost::asio::async_result<gossamer::use_lane_t, void(Ts...)> {
 
   template <class Initiation, class... Args>
   static return_type initiate(Initiation&& begin, const gossamer::use_lane_t&, Args&&... args) {
-    // The call is held by a shared pointer, because some of Asio's functions and arguments can only
-    // be moved.
-    auto call = std::make_shared<std::tuple<std::decay_t<Initiation>, std::decay_t<Args>...>>(
-        std::forward<Initiation>(begin), std::forward<Args>(args)...);
-    const auto when_awaited = [call = std::move(call)](auto done) {
-      std::apply(
-          [&](auto& start, auto&... arguments) {
-            const auto handler = [done = std::move(done)](std::decay_t<Ts>... values) {
-              outcome::give(done, std::move(values)...);
-            };
-            std::move(start)(handler, std::move(arguments)...);
-          },
-          *call);
-    };
-    return return_type(when_awaited);
+    return return_type([start = std::forward<Initiation>(begin),
+                        ... arguments = std::forward<Args>(args)](auto done) mutable {
+      const auto handler = [done = std::move(done)](std::decay_t<Ts>... values) {
+        outcome::give(done, std::move(values)...);
+      };
+      std::move(start)(handler, std::move(arguments)...);
+    });
   }
 };

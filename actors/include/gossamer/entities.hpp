@@ -178,10 +178,10 @@ class entity_type {
   /// `request_failed` (the handler threw, or answered another type). If nobody knows:
   /// `outcome_unknown`.
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<result<Answer>, Ts...> call(
-      std::string_view key, const typed_event<Answer, Arguments...>& contract,
-      Ts&&... values) const {
-    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
+  [[nodiscard]] task<result<Answer>> call(std::string_view key,
+                                          const typed_event<Answer, Arguments...>& contract,
+                                          const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
     const socketio::lossless_scope lossless;
     return answer_of<Answer>(detail::call_entity(driver_, std::string(key),
                                                  std::string(contract.name), make_args(values...)));

@@ -164,8 +164,6 @@ struct answered {
 };
 template <class T>
 struct answered<task<T>> : answered<T> {};
-template <class T, await_hazard Hazard>
-struct answered<named_task<T, Hazard>> : answered<T> {};
 template <class T, class E>
 struct answered<boost::system::result<T, E>> : answered<T> {};
 

@@ -213,8 +213,8 @@ class nsp : public detail::nsp_wide<nsp> {
     }
   }
   template <class... Ts>
-  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> server_side_emit_with_ack(
-      std::string_view name, Ts&&... values) const {
+  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(std::string_view name,
+                                                                  const Ts&... values) const {
     return detail::emit_to_servers(ref_, name, args_builder(values...).view());
   }
   template <class Answer, class... Arguments, class... Ts>
@@ -224,10 +224,10 @@ class nsp : public detail::nsp_wide<nsp> {
     return server_side_emit(contract.name, values...);
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> server_side_emit_with_ack(
-      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
-    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
-    return server_side_emit_with_ack(contract.name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(
+      const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
+    return server_side_emit_with_ack(contract.name, values...);
   }
 
   /// Lists the rooms of all nodes, including the rooms named after socket ids. This is `allRooms`

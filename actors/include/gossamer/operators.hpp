@@ -40,13 +40,12 @@ namespace detail {
 template <class T>
 std::optional<T> answer_in(const args& answer) try {
   if constexpr (is_values<T>::value) {
-    return [&]<std::size_t... I>(std::index_sequence<I...>)->std::optional<T> {
+    return [&]<std::size_t... I>(std::index_sequence<I...>) -> std::optional<T> {
       [[maybe_unused]] auto parts =
           std::make_tuple(answer.template get<std::tuple_element_t<I, T>>(I)...);
       if (!(std::get<I>(parts) && ...)) return std::nullopt;
       return T(std::move(*std::get<I>(parts))...);
-    }
-    (std::make_index_sequence<std::tuple_size_v<T>>());
+    }(std::make_index_sequence<std::tuple_size_v<T>>());
   } else {
     auto value = answer.template get<T>(0);
     if (!value) return std::nullopt;
@@ -117,8 +116,8 @@ class emitter {
     return sender().emit("message", values...);
   }
   template <class... Ts>
-  [[nodiscard]] auto emit_with_ack(Ts&&... event_and_values) const {
-    return sender().emit_with_ack(std::forward<Ts>(event_and_values)...);
+  [[nodiscard]] auto emit_with_ack(const Ts&... event_and_values) const {
+    return sender().emit_with_ack(event_and_values...);
   }
   [[nodiscard]] auto volatile_() const { return sender().volatile_(); }
   [[nodiscard]] auto compress(bool enabled) const { return sender().compress(enabled); }
@@ -250,34 +249,31 @@ class socket_operator : public detail::broadcaster<socket_operator> {
 
   /// Sends an event and waits for the arguments of the answer.
   template <class... Ts>
-  [[nodiscard]] detail::task_for<result<args>, Ts...> emit_with_ack(std::string_view name,
-                                                                    Ts&&... values) const {
+  [[nodiscard]] task<result<args>> emit_with_ack(std::string_view name, const Ts&... values) const {
     return detail::emit_with_ack(target_, name, args_builder(values...).view(), flags_);
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<result<args>, Ts...> emit_with_ack(
-      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
-    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
-    return emit_with_ack(contract.name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<result<args>> emit_with_ack(const typed_event<Answer, Arguments...>& contract,
+                                                 const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
+    return emit_with_ack(contract.name, values...);
   }
   /// Sends an event and waits for the answer as a T. Errors: ack_timeout, disconnected,
   /// bad_arguments.
   template <class T, class... Ts>
-  [[nodiscard]] detail::task_for<result<T>, Ts...> ask(std::string_view name,
-                                                       Ts&&... values) const {
-    return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
+  [[nodiscard]] task<result<T>> ask(std::string_view name, const Ts&... values) const {
+    return detail::as_typed<T>(emit_with_ack(name, values...));
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<result<Answer>, Ts...> ask(
-      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
-    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
-    return ask<Answer>(contract.name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
+                                         const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
+    return ask<Answer>(contract.name, values...);
   }
   /// This overload lets the argument of a typed event be written in braces.
   template <class Answer, class Argument>
-  [[nodiscard]] detail::task_for<result<Answer>, Argument> ask(
-      const typed_event<Answer, Argument>& contract,
-      const std::type_identity_t<Argument>&& value) const {
+  [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Argument>& contract,
+                                         const std::type_identity_t<Argument>&& value) const {
     return ask(contract, value);
   }
 
@@ -379,27 +375,26 @@ class broadcast_operator {
     return emit(contract.name, values...);
   }
   template <class... Ts>
-  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> emit_with_ack(std::string_view name,
-                                                                         Ts&&... values) const {
+  [[nodiscard]] task<broadcast_answers> emit_with_ack(std::string_view name,
+                                                      const Ts&... values) const {
     return detail::broadcast_with_ack(nsp_, receivers_, name, args_builder(values...).view());
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> emit_with_ack(
-      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
-    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
-    return emit_with_ack(contract.name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<broadcast_answers> emit_with_ack(
+      const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
+    return emit_with_ack(contract.name, values...);
   }
   /// Works like `emit_with_ack`, and converts each answer to a T.
   template <class T, class... Ts>
-  [[nodiscard]] detail::task_for<typed_answers<T>, Ts...> ask(std::string_view name,
-                                                              Ts&&... values) const {
-    return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
+  [[nodiscard]] task<typed_answers<T>> ask(std::string_view name, const Ts&... values) const {
+    return detail::as_typed<T>(emit_with_ack(name, values...));
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<typed_answers<Answer>, Ts...> ask(
-      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
-    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
-    return ask<Answer>(contract.name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<typed_answers<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
+                                                const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
+    return ask<Answer>(contract.name, values...);
   }
   /// The next four methods are the commands. A result without an error means that every lane will
   /// apply the command. Errors: server_stopped.

@@ -40,20 +40,18 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
 
   /// Asks the client and returns the answer as a T.
   template <class T, class... Ts>
-  [[nodiscard]] detail::task_for<result<T>, Ts...> ask(std::string_view name,
-                                                       Ts&&... values) const {
-    return sender().template ask<T>(name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<result<T>> ask(std::string_view name, const Ts&... values) const {
+    return sender().template ask<T>(name, values...);
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] detail::task_for<result<Answer>, Ts...> ask(
-      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
-    return sender().ask(contract, std::forward<Ts>(values)...);
+  [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
+                                         const Ts&... values) const {
+    return sender().ask(contract, values...);
   }
   /// This overload lets the argument of a typed event be written in braces.
   template <class Answer, class Argument>
-  [[nodiscard]] detail::task_for<result<Answer>, Argument> ask(
-      const typed_event<Answer, Argument>& contract,
-      const std::type_identity_t<Argument>&& value) const {
+  [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Argument>& contract,
+                                         const std::type_identity_t<Argument>&& value) const {
     return ask(contract, value);
   }
 

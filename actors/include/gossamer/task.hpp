@@ -6,13 +6,6 @@
 // an exception, which the awaiting coroutine gets. If an operation can never complete because the
 // server has stopped, the waiting task is destroyed: it frees what it holds, and nothing after the
 // `co_await` runs.
-//
-// g++ 12 destroys some temporaries of a `co_await` expression twice: structs made with braces, and
-// lambdas that capture more than references and numbers. To await a call of gossamer with such an
-// argument does not compile: give the argument or the call's result a name first. Arguments of
-// other functions in the same expression cannot be checked, so do the same there. The check cannot
-// tell these temporaries from other rvalues; GOSSAMER_NO_AWAIT_CHECK, defined for the whole
-// program, turns it off.
 #pragma once
 
 #include <coroutine>
@@ -32,41 +25,6 @@ namespace detail {
 
 template <class T, class Done, class Failed>
 void start(std::shared_ptr<const void> keep_alive, task<T> work, Done done, Failed on_error);
-
-#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13 && !defined(GOSSAMER_NO_AWAIT_CHECK)
-inline constexpr bool checks_awaits = true;
-#else
-inline constexpr bool checks_awaits = false;
-#endif
-
-/// The kind of argument that g++ 12 may destroy twice if its call is the operand of `co_await`.
-enum class await_hazard { none, aggregate, lambda };
-
-// T is deduced from a forwarding reference. For an lvalue it is a reference type, which is
-// trivially destructible, so only rvalues satisfy these concepts.
-template <class T>
-concept checked_rvalue = checks_awaits && !std::is_trivially_destructible_v<T>;
-template <class T>
-concept checked_aggregate = checked_rvalue<T> && std::is_aggregate_v<T>;
-
-template <class... Ts>
-inline constexpr await_hazard hazard_of_values = (checked_aggregate<Ts> || ...)
-                                                     ? await_hazard::aggregate
-                                                     : await_hazard::none;
-template <class Function>
-inline constexpr await_hazard hazard_of_function =
-    checked_rvalue<Function> ? await_hazard::lambda : await_hazard::none;
-
-/// Stops the compilation if awaiting the call would destroy one of its arguments twice.
-template <class Awaited, await_hazard Hazard>
-constexpr void check_await() {
-  static_assert(Hazard != await_hazard::aggregate,
-                "gossamer: g++ 12 would destroy this temporary twice: give it a name first, and "
-                "use the name without std::move");
-  static_assert(Hazard != await_hazard::lambda,
-                "gossamer: g++ 12 would destroy this lambda twice: capture by reference, or give "
-                "it a name");
-}
 
 // Resumes the awaiting coroutine, if there is one, when the task has ended.
 struct task_final {
@@ -240,31 +198,6 @@ template <class T>
 struct is_task : std::false_type {};
 template <class T>
 struct is_task<task<T>> : std::true_type {};
-
-/// A task that must be stored in a variable before it is awaited. By then, the temporary arguments
-/// that g++ 12 would destroy twice are gone.
-template <class T, await_hazard Hazard>
-struct [[nodiscard]] named_task : task<T> {
-  named_task(task<T> work) noexcept : task<T>(std::move(work)) {}  // NOLINT: from a return value
-};
-template <class T, await_hazard Hazard>
-task<T> operator co_await(named_task<T, Hazard>& work) {
-  return std::move(work);
-}
-template <class T, await_hazard Hazard>
-task<T> operator co_await(named_task<T, Hazard>&& work) {
-  check_await<T, Hazard>();
-  return std::move(work);
-}
-template <class T, await_hazard Hazard>
-struct is_task<named_task<T, Hazard>> : std::true_type {};
-
-template <class T, await_hazard Hazard>
-using checked_task =
-    std::conditional_t<Hazard == await_hazard::none, task<T>, named_task<T, Hazard>>;
-/// The return type of a call with these arguments: task<T>, or a named_task if they are a hazard.
-template <class T, class... Ts>
-using task_for = checked_task<T, hazard_of_values<Ts...>>;
 
 }  // namespace detail
 }  // namespace gossamer

@@ -101,9 +101,7 @@ class [[nodiscard]] completion {
  public:
   using callback = typename detail::callback_of<T>::type;
   template <std::invocable<callback> Begin>
-  explicit completion(Begin&& begin) : begin_(std::forward<Begin>(begin)) {  // NOLINT: no copy
-    detail::check_await<Begin, detail::hazard_of_function<Begin>>();
-  }
+  explicit completion(Begin&& begin) : begin_(std::forward<Begin>(begin)) {}  // NOLINT: no copy
   completion(const completion&) = delete;
   completion& operator=(const completion&) = delete;
   ~completion() { shared_->forget(); }
@@ -112,7 +110,7 @@ class [[nodiscard]] completion {
   template <class Promise>
   bool await_suspend(std::coroutine_handle<Promise> waiting) {
     const auto shared = shared_;  // `*this` may be destroyed before this function returns.
-    const auto begin = std::move(begin_);
+    auto begin = std::move(begin_);
     {
       const auto shared_promise = std::make_shared<promise>(shared);
       begin([shared_promise](auto&&... value) {
@@ -189,7 +187,7 @@ class [[nodiscard]] completion {
     std::shared_ptr<state> target;
   };
 
-  std::function<void(callback)> begin_;
+  std::move_only_function<void(callback)> begin_;
   std::shared_ptr<state> shared_ = std::make_shared<state>();
 };
 

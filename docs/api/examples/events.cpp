@@ -62,9 +62,7 @@ TEST_F(ApiEvents, TypedEvents) {
     return gossamer::values(days, symbol == "ACME" ? 1.5 : 0);
   });
   io.on("ask back", [](gossamer::socket client) -> gossamer::task<int> {
-    // The order needs a name, because g++ 12 destroys such a temporary twice.
-    const order offer{"ACME", 5, 1.5};
-    const auto sold_count = co_await client.ask(place, offer);  // result<int>
+    const auto sold_count = co_await client.ask(place, {"ACME", 5, 1.5});  // result<int>
     co_return sold_count ? *sold_count : 0;
   });
   // end

@@ -126,7 +126,7 @@ class history {
   history(server& io, history_options options);
 
   [[nodiscard]] history_room of(std::string room) const { return {driver_, std::move(room)}; }
-  /// Returns the number of other nodes that lack this history, such as nodes of an older release.
+  /// Returns the number of other nodes that lack this history, because they have not created it.
   [[nodiscard]] std::size_t members_without() const;
 
  private:

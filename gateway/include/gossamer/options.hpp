@@ -101,8 +101,8 @@ struct cluster_options {
   /// If a handler blocks a lane for this time, other nodes count this node as down until the lane
   /// runs again.
   std::chrono::milliseconds lane_dead{15'000};
-  /// If true, the process exits with code 70 when a lane is blocked for `lane_dead`, or when
-  /// another node has this node's name.
+  /// If true, the process exits with code 70 when a lane is blocked for `lane_dead`, when
+  /// another node has this node's name, or when the cluster runs a release that this one refuses.
   bool exit_when_unwell = false;
   /// Servers of different nodes with the same scope are one server. The default is the option
   /// `path`. Two servers on one actor system need different scopes.

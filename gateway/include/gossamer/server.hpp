@@ -13,10 +13,6 @@
 // destructor; any thread for the rest.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
-#endif
-
 #include "gossamer/guarded.hpp"
 #include "gossamer/nsp.hpp"
 #include "gossamer/options.hpp"
@@ -197,9 +193,8 @@ class server : public detail::nsp_wide<server> {
     return sockets().server_side_emit(event_and_values...);
   }
   template <class... Ts>
-  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> server_side_emit_with_ack(
-      Ts&&... event_and_values) {
-    return sockets().server_side_emit_with_ack(std::forward<Ts>(event_and_values)...);
+  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(const Ts&... event_and_values) {
+    return sockets().server_side_emit_with_ack(event_and_values...);
   }
 
   // -- time ---------------------------------------------------------------------------------------
@@ -239,8 +234,7 @@ class server : public detail::nsp_wide<server> {
   template <class Function>
   [[nodiscard]] auto blocking(Function&& work) {
     using call = detail::blocking_call<std::decay_t<Function>>;
-    return detail::checked_task<typename call::value_type, detail::hazard_of_function<Function>>(
-        run_blocking(std::make_shared<call>(std::forward<Function>(work))));
+    return run_blocking(std::make_shared<call>(std::forward<Function>(work)));
   }
 
   /// Blocks a thread of the application until no queue of a lane or for another node is full, so

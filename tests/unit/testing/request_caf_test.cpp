@@ -113,8 +113,7 @@ TEST_F(Request, ReportsTheErrorOfTheActor) {
 TEST_F(Request, CanBeAwaitedInACoroutine) {
   io.on("price",
         [this](gossamer::socket s, std::string symbol) -> gossamer::task<gossamer::result<double>> {
-          const price_wanted wanted{symbol};  // g++ 12 would destroy a temporary twice
-          co_return co_await gossamer::request(s, clerk, 2s, wanted).as<double>();
+          co_return co_await gossamer::request(s, clerk, 2s, price_wanted{symbol}).as<double>();
         });
   auto ada = io.connect();
   EXPECT_EQ(ada.ask<double>("price", "ACME"), 12.5);

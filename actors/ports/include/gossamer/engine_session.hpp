@@ -104,8 +104,4 @@ class session_acceptor {
   ~session_acceptor() = default;
 };
 
-/// Older names of these types, which released programs use.
-using connection = engine_session;
-using close_reason = disconnect_reason;
-
 }  // namespace gossamer

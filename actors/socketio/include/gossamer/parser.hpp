@@ -30,10 +30,6 @@
 // packet for which `encode` throws is not sent.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
-#endif
-
 #include "gossamer/args.hpp"
 #include "gossamer/bytes.hpp"
 #include "gossamer/json_codec.hpp"    // IWYU pragma: export

@@ -5,10 +5,6 @@
 //     });
 #pragma once
 
-#if __cplusplus < 202002L
-#error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
-#endif
-
 #include "gossamer/http/middleware.hpp"        // IWYU pragma: export
 #include "gossamer/http/ready_middleware.hpp"  // IWYU pragma: export
 #include "gossamer/http/request.hpp"           // IWYU pragma: export

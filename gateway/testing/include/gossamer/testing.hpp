@@ -25,10 +25,6 @@
 // says what happened instead.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
-#endif
-
 #include "gossamer/server.hpp"
 
 #include <boost/json/value.hpp>

@@ -6,6 +6,11 @@
 // throw an exception.
 #pragma once
 
+// Every header that a program begins with includes this one.
+#if __cplusplus <= 202002L
+#error "gossamer: C++23 is needed: -std=c++23, or in CMake a link to gossamer::gossamer"
+#endif
+
 #include <boost/system/error_code.hpp>
 #include <boost/system/result.hpp>
 

@@ -17,7 +17,7 @@ enum class gap_cause : std::uint8_t {
   blocked_lane,  // A handler blocked a lane while too much waited for it.
   redis,         // The subscription to Redis was lost, and is back.
   refused,       // A message was too large, or too much waited for an actor.
-  reset,         // The link to a node of an older release broke.
+  reset,         // The sender has named no cause, or one that only a later release knows.
 };
 inline constexpr std::size_t gap_cause_count = 7;
 

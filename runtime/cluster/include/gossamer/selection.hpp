@@ -15,8 +15,7 @@ namespace gossamer {
 struct room_names {
   room_names(std::string name) : names{std::move(name)} {}                     // NOLINT
   room_names(std::vector<std::string> several) : names(std::move(several)) {}  // NOLINT
-  /// Accepts `{"a", "b"}`. This is not an initializer_list, because g++ 12 cannot compile one
-  /// inside `co_await`.
+  /// Accepts `{"a", "b"}`. The names may have different types, such as a string_view.
   template <std::convertible_to<std::string_view>... Names>
   room_names(const Names&... several) : names{std::string(several)...} {}  // NOLINT
   /// Accepts a variable whose type is an initializer_list.

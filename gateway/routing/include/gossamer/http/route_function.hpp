@@ -71,8 +71,8 @@ inline constexpr bool is_reply = false;
 template <class T>
 inline constexpr bool is_reply<reply<T>> = true;
 template <class T>
-inline constexpr bool is_wrapper = (is_result<T> && !is_reply<T>) || socketio::is_optional<T>::value
-                                   || detail::is_task<T>::value;
+inline constexpr bool is_wrapper =
+    (is_result<T> && !is_reply<T>) || socketio::is_optional<T>::value || detail::is_task<T>::value;
 template <class T>
 inline constexpr bool is_wrapper<std::vector<T>> = true;
 
@@ -118,9 +118,9 @@ void refuse_socket_next() {
 }
 
 template <class F, class... Ps>
-requires(std::is_same_v<Ps, next> || ...) void call_typed(const std::shared_ptr<F>&,
-                                                          const routed_request&, responder&,
-                                                          detail::types<Ps...>) {
+  requires(std::is_same_v<Ps, next> || ...)
+void call_typed(const std::shared_ptr<F>&, const routed_request&, responder&,
+                detail::types<Ps...>) {
   refuse_socket_next<Ps...>();
 }
 
@@ -156,10 +156,9 @@ void call_typed(const std::shared_ptr<F>& handler, const routed_request& incomin
   }
 }
 
-/// True for the result types that count as the answer of a function `(request, response)`. Programs
-/// for earlier releases may return anything from such a function and answer later. So only a type
-/// counts that can hardly mean anything else, and only if the function does not answer itself: see
-/// `fallback_answer`.
+/// True for the result types that count as the answer of a function `(request, response)`. Such a
+/// function may return anything and answer later. So only a type counts that can hardly mean
+/// anything else, and only if the function does not answer itself: see `fallback_answer`.
 template <class T>
 constexpr bool is_plainly_an_answer() {
   if constexpr (socketio::described_struct<T> || std::is_convertible_v<T, std::string_view> ||
@@ -238,7 +237,7 @@ using long_error_handler_parameters = detail::types<error, routed_request, respo
 
 template <class F>
 concept routable = answers_itself<F> || has_typed_parameters<F> ||
-    std::is_invocable_v<F&, const routed_request&, responder&, route_next&>;
+                   std::is_invocable_v<F&, const routed_request&, responder&, route_next&>;
 
 /// Says what to write instead of an F that is not `routable`.
 template <class F>
@@ -265,10 +264,10 @@ void explain_mistake() {
 class route_function {
  public:
   template <class F, class Untyped = routing::middleware_parameters>
-  requires(!std::is_same_v<F, route_function> &&
-           (routing::answers_itself<F> || routing::has_typed_parameters<F> ||
-            !std::is_same_v<Untyped, routing::middleware_parameters> || routing::routable<F>))
-      route_function(F handler, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
+    requires(!std::is_same_v<F, route_function> &&
+             (routing::answers_itself<F> || routing::has_typed_parameters<F> ||
+              !std::is_same_v<Untyped, routing::middleware_parameters> || routing::routable<F>))
+  route_function(F handler, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
       : call_([shared_handler = std::make_shared<F>(std::move(handler))](
                   const routed_request& incoming, responder& answer) {
           if constexpr (routing::answers_itself<F>) {
@@ -284,10 +283,11 @@ class route_function {
   /// Turns a router, or a lambda with the wrong parameters, into a helpful compile error. A lambda
   /// is recognised by being empty or not assignable.
   template <class F>
-  requires(!std::is_same_v<F, route_function> &&
-           (std::is_base_of_v<route_table, F> || std::is_empty_v<F> ||
-            !std::is_move_assignable_v<F>)&&!routing::routable<F>)
-      route_function(F) {  // NOLINT: from a lambda
+    requires(!std::is_same_v<F, route_function> &&
+             (std::is_base_of_v<route_table, F> || std::is_empty_v<F> ||
+              !std::is_move_assignable_v<F>) &&
+             !routing::routable<F>)
+  route_function(F) {  // NOLINT: from a lambda
     routing::explain_mistake<F>();
   }
 

@@ -27,7 +27,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <shared_mutex>  // Programs for earlier releases rely on this include.
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,9 +37,8 @@ class application;
 
 namespace routing {
 struct definition;
-/// Makes the application of a server, `io.http()`. Its routes take any text as a pattern, as
-/// programs for earlier releases expect. They log a warning for a pattern that other routers
-/// refuse.
+/// Makes the application of a server, `io.http()`. Its routes take any text as a pattern, and
+/// log a warning for a pattern that other routers refuse.
 [[nodiscard]] application outermost_application(const logger& log);
 }  // namespace routing
 
@@ -137,13 +135,15 @@ class router : public route_table {
   /// Adds middleware, routers and applications for a path and all below it. Errors: throws
   /// std::invalid_argument if a router would contain itself.
   template <class First, class... More>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): only an application is not moved.
   void use(std::string_view path, First first, More... rest) {
     use_one(path, std::move(first));
     (use_one(path, std::move(rest)), ...);
   }
   /// Adds middleware, routers and applications for all paths.
   template <class First, class... More>
-  requires(!std::is_convertible_v<First, std::string_view>) void use(First first, More... rest) {
+    requires(!std::is_convertible_v<First, std::string_view>)
+  void use(First first, More... rest) {
     use("/", std::move(first), std::move(rest)...);
   }
   /// Adds a middleware that runs before those routes and `use` paths of this router that have the
