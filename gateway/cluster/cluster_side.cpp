@@ -45,7 +45,7 @@ cluster_status cluster_handle::status() const {
   const auto view = side_->view();
   if (view == nullptr) return {};
   return {view->is_joining,
-          view->is_below_minimum() || !view->name_holder.empty() || view->has_lost_address,
+          view->is_below_minimum() || !view->stay_out_reason.empty() || view->has_lost_address,
           view->missing, view->unreached_seeds};
 }
 

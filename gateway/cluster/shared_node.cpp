@@ -161,8 +161,7 @@ result<void> shared_node::start() {
   }
   started_ = true;
   if (sockets_ != nullptr && !options_.control_dir.empty()) {
-    control_.emplace(
-        lanes_, *sockets_, [this] { return latest(); }, [this] { return servers(); });
+    control_.emplace(lanes_, *sockets_, [this] { return latest(); }, [this] { return servers(); });
     control_->listen(options_.control_dir, latest()->members.front().record.name,
                      !options_.spare_listen.empty());
   }
@@ -380,7 +379,7 @@ void shared_node::end(time_point until) {
 void shared_node::flush() {
   if (node_ == nullptr) return;
   auto view = node_->view();
-  view.is_member = is_member_ && view.name_holder.empty();
+  view.is_member = is_member_ && view.stay_out_reason.empty();
   view.number = actors_->view();
   const auto actor_messages = actors_->counted();
   view.actor_messages = {actor_messages.sent, actor_messages.received, actor_messages.refused};

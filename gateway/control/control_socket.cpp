@@ -105,7 +105,7 @@ std::optional<std::string> make_private_folder(const std::string& folder) {
     return fmt::format("{}: {}", folder, std::strerror(error));
   };
   const int mkdir_error = ::mkdir(folder.c_str(), S_IRWXU) == 0 ? 0 : errno;
-  struct stat status {};
+  struct stat status{};
   if (::lstat(folder.c_str(), &status) != 0)
     return describe(mkdir_error != 0 ? mkdir_error : errno);
   if (!S_ISDIR(status.st_mode) || status.st_uid != ::geteuid() ||
@@ -200,7 +200,7 @@ void control_socket::add_routes(node::socket_network& network, const view_source
     const auto& self = view->members.front().record;
     response.send(self.name + " leaves the cluster and ends\n");
     // A second signal would end the process at once.
-    if (!self.leaving || !view->name_holder.empty()) ::kill(::getpid(), SIGTERM);
+    if (!self.leaving || !view->stay_out_reason.empty()) ::kill(::getpid(), SIGTERM);
   });
 }
 

@@ -35,7 +35,7 @@ constexpr std::uint8_t type_at(std::size_t index) {
 template <class... Values>
 bytes written(std::size_t size, const Values&... values) {
   return bytes::filled(size, [&](char* output) {
-    span_writer writer(version_max);
+    span_writer writer;
     writer.write_to(output);
     writer(values...);
     GOSSAMER_CHECK(writer.size() == size);
@@ -126,7 +126,7 @@ bool is_hello(std::string_view input) {
 }
 
 result<hello> decode_hello(std::string_view input) {
-  span_reader reader(input, version_max);
+  span_reader reader(input);
   std::uint8_t kind = 0;
   std::uint8_t order = 0;
   std::uint8_t flags = 0;
@@ -147,7 +147,7 @@ std::uint8_t type_of(const message& content) {
 
 result<bytes> encode(const message& content, std::uint8_t version) {
   if (version < version_min || version > version_max) return errc::wrong_version;
-  span_writer writer(version);
+  span_writer writer;
   const auto write_body = [&] {
     std::visit([&](const auto& body) { writer(little_endian, body); }, content);
   };
@@ -171,7 +171,7 @@ bytes encode_head(const batch_head& head, std::size_t count) {
 result<batch> decode(std::string_view input) {
   if (input.size() > bounds::batch_bytes_max) return errc::too_large;
   if (input.empty()) return errc::malformed;
-  span_reader reader(input, version_max);
+  span_reader reader(input);
   batch decoded;
   std::uint8_t order = 0;
   std::uint32_t count = 0;
@@ -187,7 +187,7 @@ result<batch> decode(std::string_view input) {
       std::min<std::size_t>({count, reader.left() / record_head_bytes, reserved_max}));
   std::uint64_t head = 0;
   // All records share this reader, which is expensive to make.
-  span_reader body({}, decoded.head.version);
+  span_reader body(std::string_view{});
   for (std::size_t i = 0; i < count; ++i) {
     const auto raw_record = take_record(reader);
     if (!raw_record) return raw_record.error();

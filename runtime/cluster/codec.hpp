@@ -2,9 +2,8 @@
 //
 // A batch is a version byte, its position in the link session, and records. A record is a type, a
 // size and the message's fields. A hello is the only batch without a version, so that any two nodes
-// can read it. The decoder skips and counts unknown types, ignores bytes after
-// the known fields, and leaves fields that the batch's version lacks at their defaults. So later
-// versions can add types, and fields at the end.
+// can read it. The decoder skips and counts unknown types, and ignores bytes after the known
+// fields. So later versions can add types, and fields at the end.
 //
 // Limits: bounds.hpp; every length and count is checked before anything is allocated for it.
 // Errors: `errc::malformed`, `errc::too_large`, `errc::wrong_version`. Nothing throws.
@@ -25,20 +24,8 @@
 namespace gossamer::cluster {
 
 /// The versions that this build can use. Between two nodes it uses the newest that both know.
-inline constexpr std::uint8_t version_min = 1;
+inline constexpr std::uint8_t version_min = 7;
 inline constexpr std::uint8_t version_max = 7;
-/// From this version on a broadcast names the socket that has emitted it.
-inline constexpr std::uint8_t version_emitting_socket = 2;
-/// From this version on a sender resumes after a broken connection, and links use TLS.
-inline constexpr std::uint8_t version_resuming = 3;
-/// From this version on a node lists its services, and answers requests for barriers.
-inline constexpr std::uint8_t version_services = 4;
-/// From this version on a count of sockets can confirm earlier commands.
-inline constexpr std::uint8_t version_confirming = 5;
-/// From this version on a node holds messages for members that are down, and lists its members.
-inline constexpr std::uint8_t version_holding = 6;
-/// From this version on a link may be idle, and a node chooses by cost whether it filters by rooms.
-inline constexpr std::uint8_t version_idling = 7;
 
 /// The versions that a node can read and write.
 struct known_versions {

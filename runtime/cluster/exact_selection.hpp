@@ -1,8 +1,7 @@
 // A selection of exactly one socket. An ordinary selection of its id also has the sockets and
 // actors that have joined the room of that name.
 //
-// The mark is the name of an excepted room, so it needs no field on the wire. Releases up to 0.7
-// find no such room, and select as they always have.
+// The mark is the name of an excepted room, so it needs no field on the wire.
 //
 // Pure.
 #pragma once

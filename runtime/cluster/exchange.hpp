@@ -55,8 +55,7 @@ class exchange {
 
   // Members.
   /// Adds a member, or notes its return. `was_apart` says that this node may have served clients
-  /// without it. If both nodes say so when they first meet, and the member is older than
-  /// `version_holding`, both get a gap.
+  /// without it. The member then sends the removals from before their meeting.
   void member_up(const member& identity, time_point now, bool was_apart = false);
   /// Notes that the member has been down from `since` on. It may return.
   void member_down(const node_id& peer_id, time_point since);

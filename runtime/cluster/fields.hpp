@@ -54,15 +54,12 @@ void serialize(Archive& io, event_image& body) {
 
 template <class Archive>
 void serialize(Archive& io, broadcast& body) {
-  io(body.image, body.to);
-  if (io.since(version_emitting_socket)) io(name_field(body.from));
-  if (io.since(version_holding)) io(body.serial);
+  io(body.image, body.to, name_field(body.from), body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, broadcast_ack& body) {
-  io(body.request, timeout_field{body.timeout}, body.image, body.to);
-  if (io.since(version_emitting_socket)) io(name_field(body.from));
+  io(body.request, timeout_field{body.timeout}, body.image, body.to, name_field(body.from));
 }
 
 template <class Archive>
@@ -82,32 +79,28 @@ void serialize(Archive& io, ack_left& body) {
 
 template <class Archive>
 void serialize(Archive& io, sockets_join& body) {
-  io(name_field(body.nsp), body.receivers, rooms_field(body.rooms));
-  if (io.since(version_holding)) io(time_field{body.issued_at});
+  io(name_field(body.nsp), body.receivers, rooms_field(body.rooms), time_field{body.issued_at});
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_leave& body) {
-  io(name_field(body.nsp), body.receivers, rooms_field(body.rooms));
-  if (io.since(version_holding)) io(time_field{body.issued_at}, body.serial);
+  io(name_field(body.nsp), body.receivers, rooms_field(body.rooms), time_field{body.issued_at},
+     body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_disconnect& body) {
-  io(name_field(body.nsp), body.receivers, body.close);
-  if (io.since(version_holding)) io(time_field{body.issued_at}, body.serial);
+  io(name_field(body.nsp), body.receivers, body.close, time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_close& body) {
-  io(name_field(body.nsp), body.receivers);
-  if (io.since(version_holding)) io(time_field{body.issued_at}, body.serial);
+  io(name_field(body.nsp), body.receivers, time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, fetch_sockets& body) {
-  io(body.request, name_field(body.nsp), body.receivers);
-  if (io.since(version_holding)) io(body.limit, body.with_handshakes);
+  io(body.request, name_field(body.nsp), body.receivers, body.limit, body.with_handshakes);
 }
 
 template <class Archive>
@@ -117,8 +110,8 @@ void serialize(Archive& io, found_socket& body) {
 
 template <class Archive>
 void serialize(Archive& io, sockets_found& body) {
-  io(body.request, body.part, body.last, list_of(body.sockets, bounds::found_sockets_max, 32));
-  if (io.since(version_holding)) io(body.omitted);
+  io(body.request, body.part, body.last, list_of(body.sockets, bounds::found_sockets_max, 32),
+     body.omitted);
   io.check(body.part <= bounds::parts_max);
 }
 
@@ -139,8 +132,7 @@ void serialize(Archive& io, server_answer& body) {
 
 template <class Archive>
 void serialize(Archive& io, count_sockets& body) {
-  io(body.request, name_field(body.nsp), body.receivers);
-  if (io.since(version_confirming)) io(body.purpose);
+  io(body.request, name_field(body.nsp), body.receivers, body.purpose);
   // A later version may know more purposes.
   if constexpr (Archive::is_loading::value) {
     if (body.purpose > count_purpose::with_connecting) body.purpose = count_purpose::count;
@@ -149,8 +141,7 @@ void serialize(Archive& io, count_sockets& body) {
 
 template <class Archive>
 void serialize(Archive& io, socket_count& body) {
-  io(body.request, body.count);
-  if (io.since(version_confirming)) io(rooms_field(body.unconfirmed));
+  io(body.request, body.count, rooms_field(body.unconfirmed));
 }
 
 template <class Archive>
@@ -187,8 +178,7 @@ void serialize(Archive& io, forward_close& body) {
 
 template <class Archive>
 void serialize(Archive& io, layer_message& body) {
-  io(body.owner, data_field(body.payload));
-  if (io.since(version_holding)) io(time_field{body.issued_at}, body.is_for_actor);
+  io(body.owner, data_field(body.payload), time_field{body.issued_at}, body.is_for_actor);
 }
 
 template <class Archive>
@@ -236,8 +226,7 @@ void serialize(Archive& io, service_list::entry& body) {
 
 template <class Archive>
 void serialize(Archive& io, service_list& body) {
-  io(body.asks, list_of(body.services, bounds::services_max, 5));
-  if (io.since(version_holding)) io(body.serial);
+  io(body.asks, list_of(body.services, bounds::services_max, 5), body.serial);
 }
 
 template <class Archive>
@@ -253,8 +242,7 @@ void serialize(Archive& io, barrier_request& body) {
 
 template <class Archive>
 void serialize(Archive& io, barrier& body) {
-  io(name_field(body.nsp), body.number);
-  if (io.since(version_holding)) io(body.serial);
+  io(name_field(body.nsp), body.number, body.serial);
 }
 
 struct node_field {
@@ -327,13 +315,9 @@ void serialize(Archive& io, credit& body) {
 
 template <class Archive>
 void serialize(Archive& io, heartbeat& body) {
-  io(body.session, body.position, body.position_bytes);
-  if (io.since(version_resuming)) io(body.cause);
-  if (io.since(version_holding)) {
-    io(time_field{body.sent_at}, body.resets, body.stale_before, body.held_lost_before,
-       body.actor_lost_before, body.missed_removal);
-  }
-  if (io.since(version_idling)) io(body.needs_answer, body.is_idle);
+  io(body.session, body.position, body.position_bytes, body.cause, time_field{body.sent_at},
+     body.resets, body.stale_before, body.held_lost_before, body.actor_lost_before,
+     body.missed_removal, body.needs_answer, body.is_idle);
   // A later version may know more causes.
   if constexpr (Archive::is_loading::value) body.cause = std::min(body.cause, gap_cause::reset);
 }

@@ -50,20 +50,14 @@ std::uint64_t incoming_link::advance_over(std::uint64_t position, std::uint64_t 
   return missing;
 }
 
-/// Returns the messages of a batch that are new, and counts them against the window.
-result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point now) {
-  arrival accepted;
+result<std::vector<numbered_message>> incoming_link::accept(batch decoded, time_point now) {
   const std::uint64_t end = decoded.head.sequence + decoded.count;
   if (!adopt(decoded.head.session) || end <= expected_) {
     counters_.duplicates += decoded.count;
-    return accepted;
+    return std::vector<numbered_message>();
   }
-  // Senders of earlier versions never resend, so what is missing is lost.
-  if (decoded.head.sequence > expected_ && decoded.head.version >= version_resuming)
-    return errc::out_of_order;
+  if (decoded.head.sequence > expected_) return errc::out_of_order;
   counters_.skipped += decoded.skipped_count;
-  accepted.lost = advance_over(decoded.head.sequence, decoded.head.bytes_before);
-  if (decoded.count == 0) return accepted;
   counters_.duplicates += std::erase_if(decoded.messages, [this](const numbered_message& numbered) {
     return numbered.sequence < expected_;
   });
@@ -75,7 +69,7 @@ result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point n
   }
   const bool was_handed_over = assigned_ == expected_;
   const std::size_t outstanding_before = outstanding_bytes_;
-  bool needs_credit = decoded.skipped_count != 0 || accepted.lost != 0;
+  bool needs_credit = decoded.skipped_count != 0;
   for (const numbered_message& numbered : decoded.messages) {
     if (is_bookkeeping(numbered.content)) continue;
     // `assign` decides whether a broadcast needs credit soon.
@@ -84,11 +78,10 @@ result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point n
                               unhandled_message{numbered.size_bytes});
     outstanding_bytes_ += numbered.size_bytes;
   }
-  accepted.messages = std::move(decoded.messages);
   expected_ = end;
   expected_bytes_ =
       std::max(expected_bytes_ + fresh_bytes, decoded.head.bytes_before + decoded.size_bytes);
-  counters_.received += accepted.messages.size();
+  counters_.received += decoded.messages.size();
   if (needs_credit) {
     report_by(now + settings_.report_after);
   } else if (was_handed_over && outstanding_bytes_ == outstanding_before) {
@@ -97,7 +90,7 @@ result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point n
   if (outstanding_bytes_ > settings_.window_bytes / 2) {
     forgive_at_ = std::min(forgive_at_, now + settings_.lane_timeout);
   }
-  return accepted;
+  return std::move(decoded.messages);
 }
 
 incoming_link::news incoming_link::heard(const heartbeat& beat) {

@@ -74,18 +74,13 @@ class incoming_link {
  public:
   explicit incoming_link(const link_settings& settings) : settings_(settings) {}
 
-  struct arrival {
-    std::vector<numbered_message> messages;
-    std::uint64_t lost = 0;  // The number of messages that are missing before `messages`.
-  };
-  [[nodiscard]] result<arrival> accept(batch decoded, time_point now);
+  /// Returns the messages of a batch that are new, and counts them against the window.
+  [[nodiscard]] result<std::vector<numbered_message>> accept(batch decoded, time_point now);
   /// What a heartbeat says that this end did not know.
   struct news {
     std::uint64_t lost = 0;  // The number of lost messages, of any kind.
     bool is_reset = false;
-    /// The most important kind among the lost messages. Senders before `version_holding` do not
-    /// tell it.
-    retention worst = retention::transient;
+    retention worst = retention::transient;  // The most important kind among the lost messages.
   };
   /// Handles a heartbeat; call it before `accept` for the same batch.
   [[nodiscard]] news heard(const heartbeat& beat);

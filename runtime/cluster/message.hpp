@@ -4,11 +4,11 @@
 // and the answers repeat it. All messages are sent in order on the one link between two nodes.
 //
 // A `time_point` is on the sender's steady clock, and the receiver's exchange converts it to its
-// own. All times are new in version 6. The clock's epoch means that the time is unknown.
+// own. The clock's epoch means that the time is unknown.
 //
-// Since version 6, a node counts its removals (`sockets_leave`, `sockets_disconnect`,
-// `sockets_close`) and its broadcasts that are not volatile. A `serial` is that count, including
-// the message itself. 0 means that the message is not counted.
+// A node counts its removals (`sockets_leave`, `sockets_disconnect`, `sockets_close`) and its
+// broadcasts that are not volatile. A `serial` is that count, including the message itself. 0
+// means that the message is not counted.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -33,7 +33,7 @@ enum class request_id : std::uint64_t {};
 struct broadcast {
   event_image image;
   selection to;
-  std::string from;  // Since version 2.
+  std::string from;
   std::uint64_t serial = 0;
   bool operator==(const broadcast&) const = default;
 };
@@ -45,7 +45,7 @@ struct broadcast_ack {
   milliseconds timeout{};
   event_image image;
   selection to;
-  std::string from;  // Since version 2.
+  std::string from;
   bool operator==(const broadcast_ack&) const = default;
 };
 
@@ -99,8 +99,7 @@ struct sockets_disconnect {
   bool operator==(const sockets_disconnect&) const = default;
 };
 
-/// Closes the connections of the selected sockets without a disconnect packet. Earlier releases
-/// skip this message.
+/// Closes the connections of the selected sockets without a disconnect packet.
 struct sockets_close {
   std::string nsp;
   selection receivers;
@@ -113,8 +112,7 @@ struct fetch_sockets {
   request_id request{};
   std::string nsp;
   selection receivers;
-  // The next two fields exist since version 6. Earlier releases and Node servers always answer with
-  // everything.
+  // Node servers ignore the next two fields, and always answer with everything.
   /// At most this many sockets are returned, those with the lowest ids.
   std::uint64_t limit = UINT64_MAX;
   bool with_handshakes = true;
@@ -138,7 +136,7 @@ struct sockets_found {
   std::uint32_t part = 0;
   bool last = true;
   std::vector<found_socket> sockets;
-  /// The number of sockets beyond the limit. The last part has it, since version 6.
+  /// The number of sockets beyond the limit. The last part has it.
   std::uint64_t omitted = 0;
   bool operator==(const sockets_found&) const = default;
 };
@@ -165,7 +163,7 @@ struct server_answer {
 };
 
 /// Why a node asks for a count. The answer follows the sender's earlier commands on the same lanes,
-/// so it also confirms them. A node before version 5 always counts.
+/// so it also confirms them.
 enum class count_purpose : std::uint8_t {
   count,
   applied,          // Only the confirmation is wanted; without rooms, every node is asked.
@@ -177,7 +175,7 @@ struct count_sockets {
   request_id request{};
   std::string nsp;
   selection receivers;
-  count_purpose purpose = count_purpose::count;  // Since version 5.
+  count_purpose purpose = count_purpose::count;
   [[nodiscard]] bool only_confirms() const {
     return purpose == count_purpose::applied || purpose == count_purpose::published;
   }
@@ -187,7 +185,7 @@ struct count_sockets {
 struct socket_count {
   request_id request{};
   std::uint64_t count = 0;
-  /// Since version 5, for `published`: the members that have not confirmed the sender's rooms.
+  /// For `published`: the members that have not confirmed the sender's rooms.
   std::vector<std::string> unconfirmed{};
   bool operator==(const socket_count&) const = default;
 };
@@ -259,8 +257,7 @@ struct layer_message {
   layer owner = layer::directory;
   bytes payload;
   time_point issued_at{};
-  /// True for a message of the program, false for the actor layer's own names and views. Since
-  /// version 6.
+  /// True for a message of the program, false for the actor layer's own names and views.
   bool is_for_actor = false;
   bool operator==(const layer_message&) const = default;
 };
@@ -420,7 +417,7 @@ struct cursor_answer {
 };
 
 /// A third node answers no probes, and its address has refused a connection; see
-/// runtime/node/ended_members.hpp. Releases up to 0.6 skip this message.
+/// runtime/node/ended_members.hpp.
 struct member_ended {
   node_id member;
   std::uint64_t incarnation = 0;
@@ -428,7 +425,6 @@ struct member_ended {
 };
 
 /// The last removal of each node, as far as the sender knows; see runtime/node/removal_ledger.hpp.
-/// Releases up to 0.7 skip this message.
 struct removal_report {
   enum class source_state : std::uint8_t {
     living,
@@ -468,8 +464,7 @@ struct heartbeat {
   std::uint64_t session = 0;
   std::uint64_t position = 0;
   std::uint64_t position_bytes = 0;
-  gap_cause cause = gap_cause::reset;  // Since version 3.
-  // The following fields exist since version 6.
+  gap_cause cause = gap_cause::reset;
   time_point sent_at{};
   /// How often the sender has reset its requests, streams and services. Of the messages before
   /// `stale_before`, the receiver passes on only those that are held.
@@ -482,7 +477,6 @@ struct heartbeat {
   /// The serial of the sender's last removal before it met the receiver, or before it last
   /// discarded messages for the receiver.
   std::uint64_t missed_removal = 0;
-  // The following fields exist since version 7.
   /// If false, the credit that comes with the receiver's own next heartbeat is enough.
   bool needs_answer = true;
   /// If true, the sender's next heartbeat may take `link_settings::idle_heartbeat_interval`.

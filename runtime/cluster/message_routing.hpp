@@ -41,7 +41,7 @@ namespace gossamer::cluster {
 [[nodiscard]] std::uint64_t* serial_of(message& content);
 
 /// Returns the `serial` of a leave, a disconnect or a close. It is 0 for other messages, and for
-/// those of release 0.3.
+/// a removal from before the two nodes met.
 [[nodiscard]] std::uint64_t removal_serial_of(const message& content);
 
 /// Returns the sockets that a leave, a disconnect or a close selects, or null for other messages.

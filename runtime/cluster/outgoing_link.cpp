@@ -219,7 +219,7 @@ void outgoing_link::reset() {
 std::uint64_t outgoing_link::discard(gap_cause cause) {
   std::deque<entry> commands;
   std::size_t command_bytes = 0;
-  if (cause == gap_cause::overflow && version_ >= version_holding) {
+  if (cause == gap_cause::overflow) {
     for (std::size_t i = 0; i < queue_.size(); ++i) {
       const entry& queued = queue_[i];
       const bool is_unsent = confirmed_ + i >= sent_;
@@ -234,7 +234,7 @@ std::uint64_t outgoing_link::discard(gap_cause cause) {
   const std::uint64_t count = queue_.size() - commands.size();
   counters_.discarded += count;
   has_lost_held_ |= held_end_ > sent_;
-  if (owed_end() > confirmed_ || version_ < version_holding) losses_.cause = cause;
+  if (owed_end() > confirmed_) losses_.cause = cause;
   losses_.held_lost_before = held_end_;
   losses_.actor_lost_before = actor_end_;
   confirmed_ = next_ = sent_ = end() + 1;  // Skipping a number shows the peer a loss.
@@ -255,8 +255,8 @@ std::uint64_t outgoing_link::discard(gap_cause cause) {
 
 bool outgoing_link::awaits_credit() const {
   const std::size_t few_bytes = std::min<std::size_t>(settings_.batch_bytes, window_bytes() / 4);
-  return version_ < version_idling || !is_working() || gap_is_unconfirmed_ ||
-         confirmed_ < undeferred_end_ || flying_bytes() + queue_cost() >= few_bytes;
+  return !is_working() || gap_is_unconfirmed_ || confirmed_ < undeferred_end_ ||
+         flying_bytes() + queue_cost() >= few_bytes;
 }
 
 bool outgoing_link::is_stalled(time_point now) const {

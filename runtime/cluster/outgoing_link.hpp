@@ -95,17 +95,16 @@ class outgoing_link {
   /// Voids the messages so far, except those of `retention::held`. They are still sent, but the
   /// peer learns of the reset first, and drops them.
   void reset();
-  [[nodiscard]] bool was_reset() const { return losses_.resets != 0; }
-  /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
-  /// before `version_holding` sees a gap even if there are none. After an overflow, the commands
-  /// that are repeatable or were never sent stay, if they fill at most half of the queue.
+  /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. After
+  /// an overflow, the commands that are repeatable or were never sent stay, if they fill at most
+  /// half of the queue.
   std::uint64_t discard(gap_cause cause);
 
   /// Returns true if the peer has answered on this connection, and has confirmed one of the
   /// messages that the last connection lost. A path may carry heartbeats, but no large packets.
   [[nodiscard]] bool is_working() const { return !resuming_ && confirmed_ >= works_from_; }
   /// Returns false if at most a few deferred messages are unconfirmed. They can wait for the peer's
-  /// next heartbeat, unless the peer is older than `version_idling`.
+  /// next heartbeat.
   [[nodiscard]] bool awaits_credit() const;
   [[nodiscard]] bool is_stalled(time_point now) const;
   /// Returns the bytes that should slow the sources: what waits, unless the peer is stalled.

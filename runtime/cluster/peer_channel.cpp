@@ -73,10 +73,8 @@ error_code peer_channel::push(const bytes& record, priority urgency, retention k
   if (is_dropped && outgoing_.has_unsent_for_actor()) return {};
   const error_code error = outgoing_.push(record, context_.head, urgency, now, kind, removal);
   if (is_dropped) outgoing_.reset();
-  // Nothing waits for a member whose hold is over. Nor does anything wait for an older release,
-  // which cannot tell a late command from a new one.
-  if (!link_.is_up() && (link_.is_given_up() || outgoing_.version() < version_holding))
-    discard(gap_cause::partition);
+  // Nothing waits for a member whose hold is over.
+  if (!link_.is_up() && link_.is_given_up()) discard(gap_cause::partition);
   return error;
 }
 
@@ -99,9 +97,6 @@ error_code peer_channel::meet(std::string_view hello_bytes, time_point now) {
   if (!version) return errc::no_common_version;
   outgoing_.open(*version, greeting->window_bytes);
   if (is_first && greeting->was_apart) send_earlier_removals(now);
-  if (!is_first || *version >= version_holding) return {};
-  if (was_apart_ && greeting->was_apart) report_gap(gap_cause::partition, /*affects_clients=*/true);
-  if (outgoing_.was_reset()) discard(gap_cause::partition);
   return {};
 }
 
@@ -109,10 +104,8 @@ error_code peer_channel::meet(std::string_view hello_bytes, time_point now) {
 /// its messages.
 error_code peer_channel::take_batch(batch decoded, time_point now) {
   const std::uint64_t session_before = incoming_.session();
-  const bool peer_holds = decoded.head.version >= version_holding;
   std::optional<gap_cause> lost;
-  // An earlier version does not say what it has discarded.
-  retention worst = peer_holds ? retention::transient : retention::held;
+  retention worst = retention::transient;
   for (const message& content : decoded.of_the_link) {
     if (const auto* granted = std::get_if<credit>(&content)) {
       const std::uint64_t dropped = outgoing_.granted(*granted, now);
@@ -122,7 +115,7 @@ error_code peer_channel::take_batch(batch decoded, time_point now) {
       // clock.
       constexpr std::uint64_t backlog_bytes = 1U << 20U;
       const bool has_waited = decoded.head.bytes_before > received->position_bytes + backlog_bytes;
-      if (peer_holds && !has_waited) remote_clock_.sample(received->sent_at, now);
+      if (!has_waited) remote_clock_.sample(received->sent_at, now);
       outgoing_.set_peer_idle(received->is_idle);
       if (received->missed_removal > missed_removal_) {
         missed_removal_ = received->missed_removal;
@@ -133,20 +126,15 @@ error_code peer_channel::take_batch(batch decoded, time_point now) {
       worst = std::max(worst, losses.worst);
     }
   }
-  // A sender before `version_resuming` begins a link session with each connection. A later sender
-  // does so only if it has forgotten this node.
-  const auto default_cause =
-      decoded.head.version < version_resuming ? gap_cause::reset : gap_cause::partition;
   auto arrived = incoming_.accept(std::move(decoded), now);
+  // A sender begins another link session only if it has forgotten this node.
   const bool restarted = session_before != 0 && incoming_.session() != session_before;
-  if (lost || restarted || (arrived && arrived->lost != 0)) {
-    report_missed(lost.value_or(default_cause), restarted ? retention::held : worst);
-  }
+  if (lost || restarted)
+    report_missed(lost.value_or(gap_cause::partition), restarted ? retention::held : worst);
   if (!arrived) return arrived.error();
   if (outgoing_.is_working() && link_.works()) notify(link_event::restored);
-  if (context_.effects.deliveries.empty())
-    context_.effects.deliveries.reserve(arrived->messages.size());
-  for (numbered_message& numbered : arrived->messages) dispatch(numbered, now);
+  if (context_.effects.deliveries.empty()) context_.effects.deliveries.reserve(arrived->size());
+  for (numbered_message& numbered : *arrived) dispatch(numbered, now);
   return {};
 }
 
@@ -197,10 +185,8 @@ void peer_channel::end_hold(gap_cause cause) {
   notify(link_event::hold_ended);
 }
 
-/// Queues the removals again that the peer lacked when its hold expired. An older release gets
-/// none, because it cannot tell a late command from a new one.
+/// Queues the removals again that the peer lacked when its hold expired.
 void peer_channel::repeat_removals(time_point now) {
-  if (outgoing_.version() < version_holding) return;
   if (context_.removals.last_forgotten() >= owed_removal_) report_lost_removals(now);
   for (const message& removal : context_.removals.from(owed_removal_)) push_held(removal, now);
 }
@@ -209,7 +195,6 @@ void peer_channel::repeat_removals(time_point now) {
 /// They go before the messages that have waited for the peer's hello, and have no serials, which
 /// count from the meeting on.
 void peer_channel::send_earlier_removals(time_point now) {
-  if (outgoing_.version() < version_holding) return;
   std::vector<bytes> records;
   for (message& removal : context_.removals.from(0)) {
     if (std::exchange(*serial_of(removal), 0) > removal_before_meeting_) break;
@@ -235,14 +220,11 @@ void peer_channel::push_held(const message& content, time_point now) {
 void peer_channel::discard_overflow(time_point now) {
   const bool had_removals = outgoing_.first_removal().has_value();
   discard(gap_cause::overflow);
-  if (had_removals && !outgoing_.first_removal() && outgoing_.version() >= version_holding)
-    report_lost_removals(now);
+  if (had_removals && !outgoing_.first_removal()) report_lost_removals(now);
 }
 
-/// Voids the messages so far, except the held ones. For an older release, which knows no such
-/// reset, all messages are discarded.
+/// Voids the messages so far, except the held ones.
 void peer_channel::reset(gap_cause cause) {
-  if (outgoing_.version() < version_holding) return discard(cause);
   outgoing_.reset();
   notify(link_event::reset, 0, cause);
 }
@@ -314,8 +296,7 @@ peer_load peer_channel::serve(bool is_over_share, time_point now) {
   const bool is_wanted = is_watched_ || now < context_.watched_until;
   link_.health().set_watched(outgoing_.update_watch(is_wanted, now), now);
   // Each heartbeat takes credit along, so that the peer's heartbeats seldom need an answer.
-  if (outgoing_.version() >= version_idling && now >= outgoing_.heartbeat_at())
-    incoming_.report_by(now);
+  if (now >= outgoing_.heartbeat_at()) incoming_.report_by(now);
   if (const auto due = incoming_.due(now)) outgoing_.attach(*due);
   incoming_.handed_over();
   check_link(is_over_share, now);

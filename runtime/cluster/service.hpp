@@ -26,8 +26,7 @@ inline constexpr std::size_t service_bytes_max = std::size_t{256} << 20U;
 
 /// Whether another node has a service.
 enum class service_state : std::uint8_t {
-  unknown,      // The node has not listed its services yet.
-  unsupported,  // The node's release knows no services and no barriers.
+  unknown,  // The node has not listed its services yet.
   absent,
   present,
   leaving,  // The node has the service, but its server is stopping.
@@ -37,7 +36,6 @@ enum class service_state : std::uint8_t {
 struct failure_domain {
   std::uint32_t zone = 0;
   std::uint32_t host = 0;
-  bool is_announced = false;  // False for releases up to 0.4, whose address stands for their host.
   bool operator==(const failure_domain&) const = default;
 };
 
@@ -62,7 +60,7 @@ struct roster {
     bool operator==(const peer&) const = default;
   };
   node_id self;
-  /// False while this node may not have found the cluster, or another node has its name.
+  /// False while this node may not have found the cluster, or another node keeps it out.
   bool has_joined = false;
   std::vector<peer> peers{};  // The peers are sorted by id.
   /// Grows whenever a partition or a pause may have ended, so that the nodes' states may have

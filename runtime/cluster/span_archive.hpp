@@ -26,13 +26,9 @@ namespace gossamer::cluster {
 
 static_assert(std::endian::native == std::endian::little);
 
-/// What both archives know: the version of the bytes, and whether a field was invalid.
+/// What both archives know: whether a field was invalid.
 class archive_state {
  public:
-  explicit archive_state(std::uint8_t version) : version_(version) {}
-
-  /// Returns true if the bytes have the fields that this version added.
-  [[nodiscard]] bool since(std::uint8_t version) const { return version_ >= version; }
   [[nodiscard]] bool failed() const { return has_failed_; }
   /// Makes the archive fail unless the condition holds. Returns false once any check has failed.
   bool check(bool holds) {
@@ -41,7 +37,6 @@ class archive_state {
   }
 
  private:
-  std::uint8_t version_;
   bool has_failed_ = false;
 };
 
@@ -50,7 +45,7 @@ class archive_state {
 class span_writer : public cereal::OutputArchive<span_writer, cereal::AllowEmptyClassElision>,
                     public archive_state {
  public:
-  explicit span_writer(std::uint8_t version) : OutputArchive(this), archive_state(version) {}
+  span_writer() : OutputArchive(this) {}
 
   /// Starts again at `output`, which must have space for all that follows.
   void write_to(char* output) {
@@ -71,8 +66,7 @@ class span_writer : public cereal::OutputArchive<span_writer, cereal::AllowEmpty
 class span_reader : public cereal::InputArchive<span_reader, cereal::AllowEmptyClassElision>,
                     public archive_state {
  public:
-  span_reader(std::string_view input, std::uint8_t version)
-      : InputArchive(this), archive_state(version), rest_(input) {}
+  explicit span_reader(std::string_view input) : InputArchive(this), rest_(input) {}
 
   /// Continues with other bytes.
   void read_from(std::string_view input) { rest_ = input; }
@@ -107,6 +101,7 @@ void load(span_reader& reader, T& value) {
   const std::string_view input = reader.take(sizeof value);
   if (input.empty()) return;
   if (reader.check(!std::same_as<T, bool> || static_cast<std::uint8_t>(input[0]) <= 1)) {
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): `take` has checked the size.
     std::memcpy(&value, input.data(), sizeof value);
   }
 }

@@ -19,9 +19,6 @@ struct member {
   std::uint64_t epoch = 0;
   /// The node's current and former tags. Each socket id contains a tag of the node that made it.
   std::vector<node_tag> tags;
-  /// True for releases up to 0.4, which need a prompt ack for every change. Otherwise they count
-  /// the reader as late, and turn its filtering by rooms off.
-  bool awaits_all_acks = false;
 };
 
 /// What membership reports about a member.

@@ -98,9 +98,9 @@ void room_directory::on(const update& incoming, peer& peer_state, time_point now
   const bool is_awaited = incoming.ask || reads.applied - reads.acked >= settings_.in_flight / 4;
   const bool has_join =
       reads.choice.filters() && std::ranges::contains(incoming.ops, op_kind::room_on, &op::kind);
-  const bool is_expected = has_join || incoming.more || peer_state.identity.awaits_all_acks;
+  const bool is_expected = has_join || incoming.more;
   progressed(peer_state, now, is_awaited ? now : is_expected ? now + settings_.ack_delay : never);
-  reads.can_defer |= incoming.can_defer && settings_.chooses_filtering;
+  reads.can_defer |= incoming.can_defer;
   if (has_join && incoming.round == 0) reads.choice.count_join(traffic_);
   if (reads.synced()) choose_filtering(peer_state, now);
 }

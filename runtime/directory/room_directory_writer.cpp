@@ -17,7 +17,7 @@ void room_directory::on(const change_request& request, peer& peer_state, time_po
   if (request.seq <= log_.head())
     peer_state.confirmed = std::max(peer_state.confirmed, request.seq);
   peer_state.awaited_since.reset();
-  note_choice(peer_state, request.is_unfiltered && settings_.chooses_filtering);
+  note_choice(peer_state, request.is_unfiltered);
   peer_state.writes = write_state{};
   write_state& writes = peer_state.writes;
   writes.serving = true;
@@ -177,9 +177,13 @@ time_point room_directory::deadline_of(const update& outgoing, const peer& peer_
 /// its bytes.
 void room_directory::send_update(peer& peer_state, std::size_t count, bool has_more) {
   write_state& writes = peer_state.writes;
-  update outgoing{
-      epoch_, std::exchange(writes.answers, 0), writes.sent + 1, has_more, writes.must_ask,
-      {},     settings_.chooses_filtering};
+  update outgoing{epoch_,
+                  std::exchange(writes.answers, 0),
+                  writes.sent + 1,
+                  has_more,
+                  writes.must_ask,
+                  {},
+                  /*can_defer=*/true};
   const update& previous = last_update_;
   const bool is_same = !last_update_bytes_.empty() && outgoing.round == 0 &&
                        previous.first == outgoing.first && previous.ops.size() == count &&

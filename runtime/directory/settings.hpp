@@ -17,9 +17,6 @@ struct settings {
   duration count_delay = milliseconds(250);
   /// If false, the peers' counts of namespaces may wait for another write to this node.
   bool needs_prompt_counts = true;
-  /// If true, this node and each peer that does the same choose by cost whether they filter by
-  /// rooms; see filter_choice.hpp. Releases up to 0.6 always filter.
-  bool chooses_filtering = false;
   /// The changes for a peer that has chosen not to filter are collected for at most this time.
   duration defer_interval = seconds(1);
   /// A room stays published for this time after its last member has left, at most for twice the

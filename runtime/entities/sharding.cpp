@@ -153,7 +153,7 @@ void sharding::close(time_point now) {
 void sharding::tick(time_point now) {
   owners_.tick(now);
   calls_.tick(now);
-  // Release 0.7 tells a caller nothing by itself, nor does a node that has taken it for dead.
+  // A node that has taken a caller for dead tells it nothing by itself.
   if (now >= ask_at_) {
     const bool is_calling = !owners_.roster().is_provider && calls_.size() != 0;
     ask_at_ = is_calling ? now + ask_interval : time_point::max();

@@ -5,12 +5,12 @@
 // - The connection is *dropped*: closed without a byte, as a proxy does when the machine behind it
 //   refuses. A proxy also drops connections for a silent node, after a timeout or a failed health
 //   check. So a drop counts only if the member's last link was closed before it had fallen silent.
-//   A node of release 0.6 or earlier does both while it is unwell, so its drops never count.
 //
 // Like a refusal, this is only evidence: a member that still answers probes has not ended.
 //
 // Pure.
-// Limits: remembers the last `boots_max` boots. A drop says nothing about the others.
+// Limits: remembers the last `boots_max` boots whose link has closed. A drop says nothing about
+// the others.
 #pragma once
 
 #include "runtime/links/peer_info.hpp"
@@ -26,21 +26,15 @@ class end_evidence {
   static constexpr std::size_t boots_max = 16384;
 
   /// Call it for each new link.
-  void met(const peer_info& peer) {
-    if (peer.is_of_older_release()) return;
-    std::erase_if(never_dropping_, [&peer](const boot& known) { return known.id == peer.id; });
-    if (never_dropping_.size() == boots_max) never_dropping_.pop_front();
-    never_dropping_.push_back({peer.id});
-  }
+  void met(const peer_info& peer) { std::erase(closed_promptly_, peer.id); }
   /// Call it for each link that closes without having timed out.
   void closed_promptly(const node_id& id) {
-    const auto found = std::ranges::find(never_dropping_, id, &boot::id);
-    if (found != never_dropping_.end()) found->has_closed_promptly = true;
+    if (closed_promptly_.size() == boots_max) closed_promptly_.pop_front();
+    closed_promptly_.push_back(id);
   }
 
   [[nodiscard]] bool follows_from_drop(const membership::member_record& member) const {
-    const auto found = std::ranges::find(never_dropping_, member.id, &boot::id);
-    return found != never_dropping_.end() && found->has_closed_promptly;
+    return std::ranges::contains(closed_promptly_, member.id);
   }
 
   /// `peer` has answered a dial to the address of `member`.
@@ -50,12 +44,7 @@ class end_evidence {
   }
 
  private:
-  struct boot {
-    node_id id;
-    bool has_closed_promptly = false;
-  };
-
-  std::deque<boot> never_dropping_;
+  std::deque<node_id> closed_promptly_;
 };
 
 }  // namespace gossamer::links

@@ -86,8 +86,6 @@ bool link_attempt::is_indirect() const {
 }
 
 bool link_attempt::has_only_identified() const {
-  if (refusal() == link_refusal::versions)
-    return self_.info.hides_versions && peer().is_of_older_release();
   return (refusal() == link_refusal::duplicate || refusal() == link_refusal::same_node) &&
          is_indirect();
 }

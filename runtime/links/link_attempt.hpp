@@ -80,6 +80,11 @@ class link_attempt final : private pollable, private timer, private net::link_di
   /// Returns true if the acceptor has refused only because the dialler did not know whom it would
   /// reach. That is no failure.
   [[nodiscard]] bool has_only_identified() const;
+  /// Returns true if the handshake has failed because the peer knows only older versions.
+  [[nodiscard]] bool has_outdated_peer() const {
+    return refusal() == link_refusal::versions &&
+           peer().versions.newest < self_.info.versions.oldest;
+  }
   /// Returns true if each connection of a failed dial was closed without a byte.
   [[nodiscard]] bool was_dropped() const { return drop_count_ == connection_count_; }
 

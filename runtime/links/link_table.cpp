@@ -36,20 +36,8 @@ void link_table::failed(const address& endpoint, time_point now) {
 void link_table::identified(const address& dialled, const peer_info& peer, time_point now) {
   entry& dialled_state = entries_[dialled];
   dialled_state.dialling = dialled_state.is_wanted = false;
-  dialled_state.is_direct = dialled == peer.endpoint;
   if (dialled_state.is_member && dialled != peer.endpoint) postpone(dialled_state, now);
-  entry& peer_state = entries_[peer.endpoint];
-  if (!peer_state.is_direct.has_value()) peer_state.is_direct = true;
   wake_ = now;
-}
-
-bool link_table::endangers_link(const address& endpoint) const {
-  const auto position = entries_.find(endpoint);
-  if (position != entries_.end() && position->second.is_direct.value_or(position->second.is_member))
-    return false;
-  return std::ranges::any_of(entries_, [](const auto& candidate) {
-    return candidate.second.current && candidate.second.current->is_of_older_release;
-  });
 }
 
 void link_table::postpone(entry& peer_state, time_point now) {
@@ -87,8 +75,7 @@ link_table::judgement link_table::judge(const peer_info& peer, std::optional<add
 
 link_table::judgement link_table::add_link(const peer_info& peer, entry& peer_state,
                                            time_point now) {
-  peer_state.current = link{link_number{++last_number_}, peer.transport, peer.epoch, now,
-                            peer.is_of_older_release()};
+  peer_state.current = link{link_number{++last_number_}, peer.transport, peer.epoch, now};
   peer_state.dialling = peer_state.is_wanted = false;
   return {.action = judgement::kind::open, .number = peer_state.current->number};
 }

@@ -16,8 +16,6 @@
 // - A node may answer at another address than the one that it advertises, e.g. a seed behind a load
 //   balancer. Such a dial is *indirect*. It may lead to another node each time, so it is repeated
 //   whenever a packet waits, and it never replaces a link.
-// - A node of an older release takes every dial for the loss of its link. While there is such a
-//   link, a dial that may be indirect only asks such a node who it is.
 //
 // Limits: an entry for each member, each link and each address that was wanted lately. A link to a
 // node that does not become a member within `stranger_time` is closed.
@@ -64,9 +62,6 @@ class link_table {
   void failed(const membership::address& endpoint, time_point now);
   /// Call it instead of `failed` if the dial has only shown that `peer` answers at `dialled`.
   void identified(const membership::address& dialled, const peer_info& peer, time_point now);
-  /// Returns true if a dial to this address could make a node of an older release close its link,
-  /// and so needs `peer_info::hides_versions`.
-  [[nodiscard]] bool endangers_link(const membership::address& endpoint) const;
 
   struct judgement {
     enum class kind : std::uint8_t { open, wait, refuse };
@@ -100,7 +95,6 @@ class link_table {
     std::string transport;
     std::uint64_t epoch = 0;
     time_point since;
-    bool is_of_older_release = false;
     bool closing = false;
   };
   struct entry {
@@ -110,8 +104,6 @@ class link_table {
     unsigned failures = 0;  // The number of failed dials and short-lived links in a row.
     time_point dial_at = time_point::min();
     std::optional<link> current;
-    /// Whether the address leads to the node that advertises it, if a dial has shown that.
-    std::optional<bool> is_direct;
   };
 
   [[nodiscard]] judgement add_link(const peer_info& peer, entry& peer_state, time_point now);

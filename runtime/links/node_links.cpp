@@ -240,17 +240,14 @@ void node_links::execute(const link_table::link_commands& commands) {
 
 // -- connections ----------------------------------------------------------------------------------
 
-std::unique_ptr<link_attempt> node_links::begin_attempt(bool hides_versions) {
-  link_attempt::identity self = self_();
-  self.info.hides_versions = hides_versions;
-  return std::make_unique<link_attempt>(home_, static_cast<link_attempt::owner&>(*this),
-                                        std::move(self));
+std::unique_ptr<link_attempt> node_links::begin_attempt() {
+  return std::make_unique<link_attempt>(home_, static_cast<link_attempt::owner&>(*this), self_());
 }
 
 void node_links::dial(const address& destination) {
   if (cut_) return table_.failed(destination, home_.now());
   ++counters_.dialled;
-  attempts_.push_back(begin_attempt(table_.endangers_link(destination)));
+  attempts_.push_back(begin_attempt());
   const auto* const member = unlinked_member_at(destination);
   if (member != nullptr && end_evidence_.follows_from_drop(*member)) attempts_.back()->await_drop();
   // Behind a port mapping or NAT, the advertised address belongs to another machine.
@@ -304,9 +301,9 @@ void node_links::on_failed(link_attempt& attempt, error_code code, std::string_v
   const bool is_vacated = code == boost::system::errc::connection_refused ||
                           (member != nullptr && code == errc::other_cluster);
   ++counters_.failures[code];
-  // Some refusals are normal: two nodes may dial each other at once.
+  // Some refusals are normal: two nodes may dial each other at once. The owner reports an old peer.
   const bool is_usual = code == errc::other_key || attempt.refusal() == link_refusal::same_node ||
-                        attempt.refusal() == link_refusal::duplicate;
+                        attempt.refusal() == link_refusal::duplicate || attempt.has_outdated_peer();
   log_failure(attempt, code, reason, is_usual);
   if (is_dial) {
     drop_packets(attempt.address());
@@ -315,6 +312,7 @@ void node_links::on_failed(link_attempt& attempt, error_code code, std::string_v
     if (is_vacated) owner_.on_vacated(attempt.address());
   }
   end(find(attempt));
+  if (attempt.has_outdated_peer()) owner_.on_outdated(attempt.peer());
 }
 
 void node_links::log_failure(const link_attempt& attempt, error_code code, std::string_view reason,

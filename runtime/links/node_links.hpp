@@ -56,6 +56,8 @@ class link_events {
   /// The node that advertises `peer` has answered a dial to `endpoint`.
   virtual void on_dial_answered(const membership::address& endpoint,
                                 const membership::address& peer) = 0;
+  /// A handshake has failed, because the peer knows only older versions of the messages.
+  virtual void on_outdated(const peer_info& peer) = 0;
   /// The process that had this address seems to have ended: the address refuses connections, or
   /// there is other evidence; see end_evidence.hpp.
   virtual void on_vacated(const membership::address& endpoint) = 0;
@@ -191,7 +193,7 @@ class node_links final : private net::link_listener::owner,
   /// Closes links whose other end has said nothing in time. Returns when to call it next.
   [[nodiscard]] time_point close_silent(time_point now);
   void execute(const link_table::link_commands& commands);
-  [[nodiscard]] std::unique_ptr<link_attempt> begin_attempt(bool hides_versions = false);
+  [[nodiscard]] std::unique_ptr<link_attempt> begin_attempt();
   void dial(const membership::address& destination);
   void send(link_number number, outbox& pending);
   void drop_packets(const membership::address& endpoint);

@@ -11,7 +11,6 @@ namespace gossamer::links {
 
 namespace {
 
-constexpr cluster::known_versions hidden_versions{255, 255};
 constexpr std::size_t dialled_and_versions_bytes = 20;
 
 void put_address_and_versions(std::string& output, const membership::address& endpoint,
@@ -44,8 +43,7 @@ std::string encode(const peer_info& info) {
   std::string output;
   wire::put_node_id(output, info.id);
   wire::put_fixed(output, info.epoch, 8);
-  put_address_and_versions(output, info.endpoint,
-                           info.hides_versions ? hidden_versions : info.versions);
+  put_address_and_versions(output, info.endpoint, info.versions);
   wire::put_fixed(output, info.window_bytes, 8);
   wire::put_fixed(output, info.clock, 8);
   wire::put_text(output, info.name);

@@ -34,13 +34,8 @@ struct peer_info {
   std::uint64_t clock = 0;         // The wall time in microseconds when the handshake began.
   std::string transport;           // The process's opaque name; see `link_carrier::transport`.
   /// The address that the node has dialled, which is zero if it has accepted the connection.
+  /// Only a node without a common version leaves it out.
   std::optional<membership::address> dialled{};
-  /// Makes a node of an older release find no common version. It then says who it is and refuses,
-  /// and keeps a link that it has with the sender. This needs `dialled`, and is never decoded.
-  bool hides_versions = false;
-
-  /// Returns true for release 0.6 and earlier.
-  [[nodiscard]] bool is_of_older_release() const { return !dialled; }
   bool operator==(const peer_info&) const = default;
 };
 

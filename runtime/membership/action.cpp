@@ -21,6 +21,8 @@ std::string_view text_of(notice_kind kind) {
     case notice_kind::left_cluster: return "left_cluster";
     case notice_kind::name_conflict: return "name_conflict";
     case notice_kind::name_taken: return "name_taken";
+    case notice_kind::outdated: return "outdated";
+    case notice_kind::stays_out: return "stays_out";
     case notice_kind::address_contest: return "address_contest";
     case notice_kind::udp_blocked: return "udp_blocked";
     case notice_kind::refused: return "refused";

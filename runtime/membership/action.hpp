@@ -33,7 +33,9 @@ enum class notice_kind : std::uint8_t {
   left_cluster,   // The node has announced its leave, and may stop.
   // These notices need an operator's attention.
   name_conflict,    // A later boot elsewhere has this node's name.
-  name_taken,       // An earlier boot elsewhere has this node's name: see swim::name_holder.
+  name_taken,       // An earlier boot elsewhere has this node's name: see swim::blocker.
+  outdated,         // This node refuses the subject, whose release is too old.
+  stays_out,        // This node leaves because of an outdated node: see swim::stay_out.
   address_contest,  // Another process keeps claiming this address.
   udp_blocked,      // Links work, but datagrams do not arrive.
   refused,          // This node does not accept the subject as a member; see `notice::reason`.
@@ -72,6 +74,8 @@ struct actions {
   std::vector<notice> notices;
   /// Call `tick` at this time. It replaces all earlier times.
   time_point wake;
+  /// The first node that was refused for its release. The caller may answer with `swim::stay_out`.
+  std::optional<member_record> outdated{};
 };
 
 /// Counts of events, for metrics.

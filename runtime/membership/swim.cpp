@@ -62,7 +62,7 @@ actions swim::start(time_point now) {
 
 actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
   read_clock(now, wall_microseconds);
-  if (!running_) return name_wait_ ? await_name(now) : take_actions(now);
+  if (!running_) return outside_wait_ ? await_blocker(now) : take_actions(now);
   detect_pause(now);
   wake_ = never;
   run_leave(now);
@@ -79,7 +79,7 @@ actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
 
 actions swim::receive(time_point now, const address& source, std::string_view payload,
                       channel transport) {
-  if (!running_ && !name_wait_) return take_actions(now);
+  if (!running_ && !outside_wait_) return take_actions(now);
   const std::size_t max = transport == channel::datagram ? datagram_payload_max : link_payload_max;
   const auto decoded = decode(payload, self_.versions, max);
   if (!decoded) {
@@ -97,7 +97,7 @@ actions swim::receive(time_point now, const address& source, std::string_view pa
 }
 
 void swim::handle(const message& content, const arrival& origin, time_point now) {
-  if (!running_) return hear_name_holder(content);
+  if (!running_) return hear_blocker(content);
   const bool whole_view =
       std::holds_alternative<sync_offer>(content) || std::holds_alternative<sync_state>(content) ||
       std::holds_alternative<sync_same>(content) || std::holds_alternative<sync_refused>(content);
@@ -120,7 +120,7 @@ actions swim::take_actions(time_point now) {
 }
 
 time_point swim::next_wake() const {
-  if (!running_) return name_wait_ ? name_wait_->ping_at : never;
+  if (!running_) return outside_wait_ ? outside_wait_->ping_at : never;
   time_point wake = std::min({probe_at_, sync_at_, heal_at_, absent_at_, join_at_, leave_at_});
   if (!rumours_.empty() && !table_.live().empty()) wake = std::min(wake, gossip_at_);
   if (probe_ && !probe_->acked && !probe_->indirect_sent) {

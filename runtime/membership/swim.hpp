@@ -69,6 +69,8 @@ struct settings {
   /// A member that has died is expected back for this time: it is probed every second, as absent
   /// seeds are, and nodes that have never met it learn of it. 0 turns all of that off.
   duration hold_time{};
+  /// Returns true for the metadata of a release that is too old to be a member.
+  bool (*is_outdated)(std::string_view metadata) = [](std::string_view) { return false; };
 };
 
 /// How a packet arrived.
@@ -124,13 +126,17 @@ class swim {
   [[nodiscard]] actions contact(time_point now, const address& endpoint);
   /// Goes on at another address. The id stays, so the messages that wait for it still arrive.
   [[nodiscard]] actions move_to(time_point now, const address& endpoint);
+  /// Reports an outdated node that a link's handshake has refused, before it could offer a sync.
+  [[nodiscard]] actions met_outdated(time_point now, const member_record& peer);
+  /// Leaves the cluster until the outdated node `peer` has gone; see `blocker`.
+  [[nodiscard]] actions stay_out(time_point now, const member_record& peer);
   /// Joins again after a leave, as a new boot with a new id and epoch.
   [[nodiscard]] actions rejoin(time_point now);
 
-  /// After the notice `name_taken`, returns the address of the node that has this node's name. This
-  /// node has then left and has no members. It pings the member with that name, and joins again as
-  /// a new boot when that member has stopped answering.
-  [[nodiscard]] std::optional<address> name_holder() const;
+  /// After the notice `name_taken` or `stays_out`, returns the address of the node that keeps this
+  /// node out. This node has then left and has no members. It pings that node, and joins again as a
+  /// new boot when that node has stopped answering.
+  [[nodiscard]] std::optional<address> blocker() const;
   /// An earlier boot with this node's name, until it is known whether that boot lives.
   [[nodiscard]] const std::optional<node_id>& twin() const { return twin_; }
 
@@ -211,6 +217,7 @@ class swim {
   [[nodiscard]] std::optional<refusal> objection(const sync_offer& offer, time_point now) const;
   void refuse(const member_record& record, refusal reason, time_point now,
               std::chrono::microseconds clock_ahead = {});
+  void refuse_outdated(const member_record& record, time_point now);
   void on(const sync_refused& incoming, const arrival& origin, time_point now);
 
   // swim_probe.cpp and swim_name.cpp: failure detection, and two nodes with one name
@@ -225,8 +232,8 @@ class swim {
   void check_twin();
   void yield_name(time_point now);
   void forget_members(time_point now);
-  [[nodiscard]] actions await_name(time_point now);
-  void hear_name_holder(const message& incoming);
+  [[nodiscard]] actions await_blocker(time_point now);
+  void hear_blocker(const message& incoming);
   void on(const ping& incoming, const arrival& origin, time_point now);
   void on(const ping_request& incoming, const arrival& origin, time_point now);
   void on(const ack& incoming, const arrival& origin, time_point now);
@@ -307,15 +314,15 @@ class swim {
   bool quiet_ = false;  // True during the first sync, whose new members are not passed on.
   std::optional<node_id> twin_;
   std::uint32_t twin_sequence_ = 0;
-  struct name_wait {
-    node_id holder;
+  struct outside_wait {
+    node_id blocker;
     address endpoint;
     std::uint8_t version = 0;
     std::vector<address> members{};  // Some former members, through which to join again.
     std::size_t unanswered = 0;      // The number of unanswered pings in a row.
     time_point ping_at = never;
   };
-  std::optional<name_wait> name_wait_;
+  std::optional<outside_wait> outside_wait_;
   std::size_t heal_round_ = 0;
   std::uint8_t guesses_ = 0;
   std::size_t offers_answered_ = 0;

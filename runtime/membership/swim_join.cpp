@@ -1,5 +1,6 @@
-// Decides whether a node may become a member, by its clock, its versions and the room in the table.
-// Clocks matter because the *epoch*, which orders the boots at one address, is their start time.
+// Decides whether a node may become a member, by its clock, its release, its versions and the room
+// in the table. Clocks matter because the *epoch*, which orders the boots at one address, is their
+// start time.
 #include "runtime/membership/codec.hpp"
 #include "runtime/membership/swim.hpp"
 
@@ -39,7 +40,8 @@ bool swim::differs_too_much(microseconds ahead) {
 
 /// Returns why this node cannot accept a member's record, whoever passes it on, or else nothing.
 std::optional<refusal> swim::fault_of(const member_record& record, time_point now) const {
-  if (!self_.versions.overlaps(record.versions)) return refusal::versions;
+  if (!self_.versions.overlaps(record.versions) || settings_.is_outdated(record.metadata))
+    return refusal::versions;
   if (record.epoch > wall_at(now) + static_cast<std::uint64_t>(epoch_ahead_max.count())) {
     return refusal::epoch;
   }
@@ -59,6 +61,7 @@ std::optional<refusal> swim::objection(const sync_offer& offer, time_point now) 
 /// Counts and reports that this node does not accept `record`.
 void swim::refuse(const member_record& record, refusal reason, time_point now,
                   microseconds clock_ahead) {
+  if (settings_.is_outdated(record.metadata)) return refuse_outdated(record, now);
   switch (reason) {
     case refusal::clock: ++counters_.wrong_clock; break;
     case refusal::epoch: ++counters_.absurd_epoch; break;
@@ -69,6 +72,17 @@ void swim::refuse(const member_record& record, refusal reason, time_point now,
   notify_rarely(
       {notice_kind::refused, record, reason, std::chrono::duration_cast<seconds>(clock_ahead)},
       now);
+}
+
+void swim::refuse_outdated(const member_record& record, time_point now) {
+  ++counters_.incompatible;
+  notify_rarely({notice_kind::outdated, record}, now);
+  if (!actions_.outdated) actions_.outdated = record;
+}
+
+actions swim::met_outdated(time_point now, const member_record& peer) {
+  if (running_) refuse_outdated(peer, now);
+  return take_actions(now);
 }
 
 /// Reports that another node does not accept this node. Nothing else is needed, because this node

@@ -1,5 +1,5 @@
-// Handles two living nodes with one name. The node that booted later leaves, and waits until the
-// name is free. It calls the earlier node its *twin*.
+// Keeps a node out of its cluster while another node, its *blocker*, lives. The blocker either runs
+// a release that is too old, or is a *twin*: an earlier boot with the same name.
 #include "runtime/membership/codec.hpp"
 #include "runtime/membership/swim.hpp"
 
@@ -29,20 +29,34 @@ void swim::yield_name(time_point now) {
   const member* twin = table_.find(*std::exchange(twin_, std::nullopt));
   if (twin == nullptr || leaving_) return;
   notify(notice_kind::name_taken, twin->record);
-  if (!self_.leaving) name_wait_ = {twin->record.id, twin->record.endpoint, version_for(*twin)};
+  if (!self_.leaving) outside_wait_ = {twin->record.id, twin->record.endpoint, version_for(*twin)};
   begin_leave(now);
 }
 
-std::optional<address> swim::name_holder() const {
-  return name_wait_ ? std::optional(name_wait_->endpoint) : std::nullopt;
+// The blocker may have accepted this node's offer, but is no member here. So it needs its own
+// goodbye, or its cluster would hold messages for this node.
+actions swim::stay_out(time_point now, const member_record& peer) {
+  if (!running_ || self_.leaving) return take_actions(now);
+  notify(notice_kind::stays_out, peer);
+  const std::uint8_t version = self_.versions.version_for(peer.versions);
+  outside_wait_ = {peer.id, peer.endpoint, version, {peer.endpoint}};
+  begin_leave(now);
+  const dead goodbye{self_.id, self_.incarnation, self_.id};
+  post(peer.endpoint, begin_packet(version) + encode(goodbye));
+  post_reliable(peer.endpoint, version, goodbye);
+  return take_actions(now);
 }
 
-/// Reports all members as left and forgets them, after this node has left to wait for its name.
+std::optional<address> swim::blocker() const {
+  return outside_wait_ ? std::optional(outside_wait_->endpoint) : std::nullopt;
+}
+
+/// Reports all members as left and forgets them, after this node has left to wait for its blocker.
 /// They take this node for gone, so nothing may wait for them, and no rumour about them may remain.
 void swim::forget_members(time_point now) {
   while (!table_.live().empty()) {
     member& peer = *table_.live().back();
-    auto& former = name_wait_->members;
+    auto& former = outside_wait_->members;
     if (former.size() < former_members_max) former.push_back(peer.record.endpoint);
     change_state(peer, status::left, now);
     notify(notice_kind::left, peer.record);
@@ -50,20 +64,20 @@ void swim::forget_members(time_point now) {
   }
   for (const node_id& id : table_.gone()) rumours_.forget(id);
   table_.forget(now, duration::zero(), 0);
-  name_wait_->ping_at = now;
+  outside_wait_->ping_at = now;
 }
 
-/// Pings the node that has this node's name, and joins again once it has stopped answering.
-actions swim::await_name(time_point now) {
-  if (now < name_wait_->ping_at) return take_actions(now);
+/// Pings the blocker, and joins again once it has stopped answering.
+actions swim::await_blocker(time_point now) {
+  if (now < outside_wait_->ping_at) return take_actions(now);
   wake_ = never;
-  if (name_wait_->unanswered++ < unanswered_pings_max) {
-    name_wait_->ping_at = now + settings_.timing.probe_interval;
-    post(name_wait_->endpoint, begin_packet(name_wait_->version) +
-                                   encode(ping{++sequence_, name_wait_->holder, self_.id}));
+  if (outside_wait_->unanswered++ < unanswered_pings_max) {
+    outside_wait_->ping_at = now + settings_.timing.probe_interval;
+    post(outside_wait_->endpoint, begin_packet(outside_wait_->version) +
+                                      encode(ping{++sequence_, outside_wait_->blocker, self_.id}));
     return take_actions(now);
   }
-  const auto former = std::exchange(name_wait_, std::nullopt)->members;
+  const auto former = std::exchange(outside_wait_, std::nullopt)->members;
   actions orders = rejoin(now);
   for (const address& endpoint : former) offer_to(endpoint, guess_version(), now);
   for (auto& offer : std::exchange(actions_, {}).reliables)
@@ -71,9 +85,9 @@ actions swim::await_name(time_point now) {
   return orders;
 }
 
-void swim::hear_name_holder(const message& incoming) {
+void swim::hear_blocker(const message& incoming) {
   const auto* const answer = std::get_if<ack>(&incoming);
-  if (answer != nullptr && answer->source == name_wait_->holder) name_wait_->unanswered = 0;
+  if (answer != nullptr && answer->source == outside_wait_->blocker) outside_wait_->unanswered = 0;
 }
 
 }  // namespace gossamer::membership

@@ -117,7 +117,7 @@ actions swim::drain(time_point now) {
 }
 
 actions swim::leave(time_point now) {
-  if (std::exchange(name_wait_, std::nullopt) && !running_)
+  if (std::exchange(outside_wait_, std::nullopt) && !running_)
     notify(notice_kind::left_cluster, self_);
   begin_leave(now);
   return take_actions(now);
@@ -156,7 +156,7 @@ void swim::run_leave(time_point now) {
   if (now < leave_at_) return;
   leave_at_ = never;
   running_ = false;
-  if (name_wait_) forget_members(now);
+  if (outside_wait_) forget_members(now);
   notify(notice_kind::left_cluster, self_);
 }
 

@@ -43,6 +43,12 @@ core_settings core_settings_of(const cluster_settings& settings, node_network& n
   return config;
 }
 
+std::string stay_out_reason_of(const membership::notice& notice) {
+  const std::string blocker = notice.subject.endpoint.text();
+  if (notice.kind == notice_kind::name_taken) return "its name belongs to the node at " + blocker;
+  return fmt::format("the node at {} must be upgraded to release {} first", blocker, release_min);
+}
+
 }  // namespace
 
 // -- start and end --------------------------------------------------------------------------------
@@ -211,10 +217,12 @@ void cluster_node::on_member(const membership::notice& notice) {
       network_->member_changed(notice.subject.endpoint);
       break;
     case notice_kind::left_cluster:
-      has_left_ = !core_.swim().name_holder();
+      has_left_ = !core_.swim().blocker();
       if (left_) std::exchange(left_, nullptr)();
       break;
     case notice_kind::name_taken:
+    case notice_kind::stays_out:
+      stay_out_reason_ = stay_out_reason_of(notice);
       if (settings_.when_unfit) settings_.when_unfit();
       break;
     default: break;
@@ -327,7 +335,7 @@ cluster_view cluster_node::view() const {
   snapshot.is_joining = core_.is_joining();
   snapshot.missing = core_.missing();
   snapshot.members_min = settings_.members_min;
-  if (const auto holder = core_.swim().name_holder()) snapshot.name_holder = holder->text();
+  if (core_.swim().blocker()) snapshot.stay_out_reason = stay_out_reason_;
   std::set<std::string_view> reached{self().name};  // A node and its replacement count once.
   for (const auto* peer : core_.swim().live()) {
     snapshot.members.push_back(view_of(*peer));
@@ -374,13 +382,11 @@ void cluster_node::log_member(const membership::notice& notice) {
   if (notice.kind == notice_kind::name_conflict && is_replacement(notice.subject.metadata)) {
     line = {log_level::info, "the replacement of this node has joined"};
   }
-  has_lacked_name_ |= notice.kind == notice_kind::name_taken;
-  if (notice.kind == notice_kind::renewed && std::exchange(has_lacked_name_, false)) {
-    line = {log_level::info, "the node with this name has gone, so this node joins again"};
+  if (notice.kind == notice_kind::renewed && !std::exchange(stay_out_reason_, {}).empty()) {
+    line = {log_level::info, "the node that kept this node out has gone, so this node joins again"};
   }
-  // A node whose name is taken forgets all members. They have not really left, so nothing is
-  // logged.
-  if (core_.swim().name_holder() && notice.kind == notice_kind::left) return;
+  // A node that stays out forgets all members. They have not really left, so nothing is logged.
+  if (core_.swim().blocker() && notice.kind == notice_kind::left) return;
   home_.log().write(line.level, "cluster: {}", line.text);
 }
 

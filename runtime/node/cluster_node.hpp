@@ -128,7 +128,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   bool tags_changed_ = false;
   bool is_settling_ = false;
   bool has_left_ = false;
-  bool has_lacked_name_ = false;  // True from the loss of this node's name until it joins again.
+  std::string stay_out_reason_;  // Empty unless another node keeps this one out of the cluster.
 };
 
 }  // namespace gossamer::node

@@ -41,7 +41,7 @@ struct cluster_settings {
   cluster::known_versions message_versions;
   /// If a lane is blocked for this time, the node is *unwell*: its peers treat it as down.
   duration lane_dead = seconds(15);
-  /// Called when the node cannot be a member: it is unwell, or another node has its name.
+  /// Called when the node cannot be a member: it is unwell, or another node keeps it out.
   std::function<void()> when_unfit;
   /// The version of this build, which operators see in the list of members.
   std::string version;

@@ -42,7 +42,7 @@ struct cluster_view {
   std::string yields_to;          // The unreachable member because of which this node is unready.
   std::uint64_t refutations = 0;  // Grows when other nodes may have taken this node for dead.
   std::uint64_t slowed = 0;       // How often `backpressure` has slowed or refused a sender.
-  std::string name_holder{};      // The address of the node that has this node's name.
+  std::string stay_out_reason{};  // Why another node keeps this one out; see `swim::blocker`.
   bool has_lost_address = false;  // True while it stays out of its cluster; see reach_rule.hpp.
   /// True once the node has ended its search for the cluster; see join_rule.hpp.
   bool has_joined = false;
@@ -56,7 +56,7 @@ struct cluster_view {
   /// The secrets for TLS session tickets, one for each key, the key in use first. Never show them.
   std::vector<membership::aead_key> ticket_secrets{};
   // The owner of the `cluster_node` sets the following fields.
-  bool is_member = true;  // False after this node's goodbye, and while another node has its name.
+  bool is_member = true;     // False after this node's goodbye, and while it stays out.
   std::uint64_t number = 0;  // Grows with each change of members; see `directory::view_number`.
   struct {
     std::uint64_t sent = 0;

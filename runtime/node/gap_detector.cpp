@@ -110,7 +110,7 @@ void gap_detector::filtered(time_point now, std::span<const directory::room_key>
 void gap_detector::heard_interest(time_point now, const node_id& sender, time_point issued_at) {
   // The margin covers the wait of a join for its publication, and the error of the converted time.
   constexpr milliseconds margin{100};
-  // An older release sends no times, and holds no events.
+  // A frame without a deadline has no time; see `node_core::issue_time`.
   if (issued_at == time_point{}) return;
   if (now - issued_at >= timeouts::late_join()) return report_skipped(now, sender);
   time_point& until = known_until_[sender];

@@ -17,8 +17,8 @@ void join_rule::hear(const node_id& sender, cluster::member_list list) {
 
 void join_rule::update(const membership::swim& members, const cluster::exchange& links,
                        const std::set<node_id>& refusing, time_point now) {
-  const bool has_name = !members.name_holder();
-  if (has_name) {
+  const bool may_join = !members.blocker();
+  if (may_join) {
     if (has_joined()) return;
     if (!search_until_) search_until_ = now + search_time_;
     if (!has_met_member_ && !members.live().empty()) {
@@ -27,7 +27,7 @@ void join_rule::update(const membership::swim& members, const cluster::exchange&
     }
     if (now < *search_until_ && !is_linked_to_all(members, links, refusing)) return;
   }
-  joined_at_ = has_name ? now : time_point::max();
+  joined_at_ = may_join ? now : time_point::max();
   search_until_.reset();
   has_met_member_ = false;
   lists_.clear();
@@ -43,10 +43,6 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
     const node_id& id = peer->record.id;
     if (refusing.contains(id)) continue;
     if (id == members.twin() || links.state_of(id) != cluster::link_state::working) return false;
-    if (links.outgoing(id)->version() < cluster::version_holding) {
-      has_joined_member = true;  // An older release sends no list.
-      continue;
-    }
     const auto list = lists_.find(id);
     if (list == lists_.end()) return false;
     has_joined_member |= list->second.has_joined;

@@ -10,8 +10,8 @@
 // After `search_time` a node serves with the members that it has. If its seeds must be looked up,
 // that time begins when a source names an address, or after `lookup_time`. At least half of it
 // remains when the node meets its first member, which may be a restarted seed that the cluster has
-// not found yet. A node without seeds has joined at once. A node whose name belongs to another one
-// has not joined, and begins anew when it is free.
+// not found yet. A node without seeds has joined at once. A node that another node keeps out (see
+// `swim::blocker`) has not joined, and begins anew when that one has gone.
 //
 // Pure.
 #pragma once

@@ -3,6 +3,7 @@
 #include "runtime/node/membership_log.hpp"
 
 #include "runtime/links/verdict.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <fmt/format.h>
 #include <utility>
@@ -52,6 +53,18 @@ std::string refused_by(const notice& change, const std::string& subject) {
     case refusal::other: break;
   }
   return fmt::format("{} refuses this node", subject);
+}
+
+std::string outdated(const std::string& subject) {
+  return fmt::format("{0} refused: its release is older than {1}; upgrade it to {1} first", subject,
+                     release_min);
+}
+
+std::string stays_out(const std::string& subject) {
+  return fmt::format(
+      "{0} is older than release {1}, so this node is unready and stays out until that one has "
+      "gone: upgrade the whole cluster to {1} first",
+      subject, release_min);
 }
 
 }  // namespace
@@ -107,6 +120,8 @@ log_line log_line_of(const notice& change) {
                   "the name {} belongs to the node at {}, so this node is unready and stays out "
                   "until that one has gone: give it another cluster_name",
                   name, address_text)};
+    case notice_kind::outdated: return {log_level::warn, outdated(subject)};
+    case notice_kind::stays_out: return {log_level::error, stays_out(subject)};
     case notice_kind::address_contest:
       return {log_level::error,
               fmt::format("another process says that it is at {} too: do two nodes have the same "

@@ -29,6 +29,7 @@ constexpr duration trouble_time = seconds(30);
 membership::settings membership_settings(const core_settings& settings) {
   auto adjusted = settings.membership;
   adjusted.hold_time = settings.messages.link.hold_time;
+  adjusted.is_outdated = &is_outdated;
   return adjusted;
 }
 
@@ -37,7 +38,6 @@ directory::settings directory_settings(const core_settings& settings) {
   auto adjusted = settings.rooms;
   const duration hold =
       settings.messages.link.hold_time + 2 * settings.messages.link.reconnect_within;
-  adjusted.chooses_filtering = settings.messages.versions.newest >= cluster::version_idling;
   adjusted.dead_hold = std::max(adjusted.dead_hold, hold);
   adjusted.expected_for = std::max(adjusted.expected_for, hold);
   return adjusted;
@@ -59,7 +59,6 @@ std::optional<member_change> change_of(notice_kind kind) {
 directory::member directory_member(const member_record& record) {
   directory::member identity{record.id, record.epoch, {record.tag}};
   identity.tags.insert(identity.tags.end(), record.former_tags.begin(), record.former_tags.end());
-  identity.awaits_all_acks = !domain_of(record).is_announced;
   return identity;
 }
 
@@ -116,6 +115,10 @@ void node_core::contact(time_point now, const address& endpoint) {
   execute(now, swim_.contact(now, endpoint));
 }
 
+void node_core::met_outdated(time_point now, const member_record& peer) {
+  execute(now, swim_.met_outdated(now, peer));
+}
+
 void node_core::move_to(time_point now, const address& endpoint) {
   execute(now, swim_.move_to(now, endpoint));
   services_.members_changed();  // The address stands for the host in the placement of copies.
@@ -168,6 +171,14 @@ void node_core::execute(time_point now, const membership::actions& orders) {
   swim_wake_ = orders.wake;
   transport_.transmit(orders);
   for (const membership::notice& notice : orders.notices) on_member(now, notice);
+  if (orders.outdated && gives_way_to(*orders.outdated))
+    execute(now, swim_.stay_out(now, *orders.outdated));
+}
+
+/// Returns true if this node must not serve beside an outdated node, which belongs to the cluster
+/// that this node was meant to join. A stray old node does not end a cluster that serves.
+bool node_core::gives_way_to(const member_record& outdated) const {
+  return !has_joined() || (swim_.live().empty() && booted_after(self(), outdated));
 }
 
 void node_core::on_member(time_point now, const membership::notice& notice) {
@@ -234,8 +245,8 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
   exchange_.member_gone(peer_id);
   metadata_.remove_unlinked(peer_id);
   refusing_.erase(peer_id);
-  // A node whose name is taken forgets all members. They have not ended, so they leave no gap.
-  if (!swim_.name_holder()) abandoned_by(now, notice.subject, removal_ledger::source_state::ended);
+  // A node that stays out forgets all members. They have not ended, so they leave no gap.
+  if (!swim_.blocker()) abandoned_by(now, notice.subject, removal_ledger::source_state::ended);
 }
 
 /// Reports what a member will not send any more, here and to the other members.

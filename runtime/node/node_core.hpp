@@ -114,6 +114,8 @@ class node_core {
   void set_seeds(time_point now, std::vector<membership::address> seeds);
   void address_named(time_point now) { join_rule_.address_named(now); }
   void contact(time_point now, const membership::address& endpoint);
+  /// See `swim::met_outdated`.
+  void met_outdated(time_point now, const membership::member_record& peer);
   void move_to(time_point now, const membership::address& endpoint);
   void set_unwell(time_point now, bool is_unwell);
   void drain(time_point now);
@@ -263,6 +265,7 @@ class node_core {
   void report_gaps();
   void execute(time_point now, const membership::actions& orders);
   void on_member(time_point now, const membership::notice& notice);
+  [[nodiscard]] bool gives_way_to(const membership::member_record& outdated) const;
   void on_down(time_point now, const node_id& peer_id);
   void on_gone(time_point now, const membership::notice& notice);
   void abandoned_by(time_point now, const membership::member_record& source,

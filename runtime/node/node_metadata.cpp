@@ -6,6 +6,7 @@
 
 #include <charconv>
 #include <fmt/format.h>
+#include <utility>
 
 namespace gossamer::node {
 namespace {
@@ -42,6 +43,16 @@ std::uint64_t hex_number(std::string_view digits) {
   return number;
 }
 
+/// Returns the first two numbers of the version with which `text` begins, if it has one.
+std::optional<std::pair<unsigned, unsigned>> release_in(std::string_view text) {
+  const char* const end = text.data() + text.size();
+  std::pair<unsigned, unsigned> release;
+  const auto [dot, error] = std::from_chars(text.data(), end, release.first);
+  if (error != std::errc() || dot == end || *dot != '.') return std::nullopt;
+  if (std::from_chars(dot + 1, end, release.second).ec != std::errc()) return std::nullopt;
+  return release;
+}
+
 }  // namespace
 
 std::string metadata_of(std::string_view version, std::size_t unlinked,
@@ -61,13 +72,12 @@ std::string domain_metadata(std::string_view zone, std::string_view host) {
 }
 
 cluster::failure_domain domain_of(const membership::member_record& node) {
-  const std::string_view digits = value_in(node.metadata, domain_key);
-  const std::uint64_t zone_and_host = hex_number(digits);
+  const std::uint64_t zone_and_host = hex_number(value_in(node.metadata, domain_key));
   auto host = static_cast<std::uint32_t>(zone_and_host);
   if (host == 0)
     host = domain_hash(
         {reinterpret_cast<const char*>(node.endpoint.ip.data()), node.endpoint.ip.size()});
-  return {static_cast<std::uint32_t>(zone_and_host >> 32U), host, !digits.empty()};
+  return {static_cast<std::uint32_t>(zone_and_host >> 32U), host};
 }
 
 std::string server_metadata(std::string_view group, std::string_view name) {
@@ -91,6 +101,11 @@ bool is_replacement(std::string_view metadata) {
 
 std::string_view version_in(std::string_view metadata) {
   return metadata.substr(0, metadata.find(' '));
+}
+
+bool is_outdated(std::string_view metadata) {
+  const auto release = release_in(metadata);
+  return release && release < release_in(release_min);
 }
 
 std::size_t unlinked_in(std::string_view metadata) {

@@ -1,5 +1,5 @@
 // What a node publishes by gossip: its version, and what it cannot say over its links. For example
-// `0.1.0`, or `0.1.0 unlinked=2 unsent=3f2a91c0,77b0c4d2`.
+// `0.9.0`, or `0.9.0 unlinked=2 unsent=3f2a91c0,77b0c4d2`.
 //
 // Pure.
 #pragma once
@@ -31,6 +31,10 @@ inline constexpr std::size_t unsent_named_max = 32;
 [[nodiscard]] std::string as_replacement(std::string_view version);
 [[nodiscard]] bool is_replacement(std::string_view metadata);
 [[nodiscard]] std::string_view version_in(std::string_view metadata);
+/// The oldest release whose nodes may be members. A cluster of an older one upgrades to it first.
+inline constexpr std::string_view release_min = "0.8";
+/// Returns true if the metadata begins with the version of a release before `release_min`.
+[[nodiscard]] bool is_outdated(std::string_view metadata);
 [[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
 [[nodiscard]] bool has_unsent(std::string_view metadata);
 [[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& peer_id);
@@ -42,7 +46,7 @@ struct server_mark {
 };
 /// Returns what follows the `version` to announce a `server_mark`.
 [[nodiscard]] std::string server_metadata(std::string_view group, std::string_view name);
-/// Returns nothing for a node that is not the child of a worker, and for releases up to 0.7.
+/// Returns nothing for a node that is not the child of a worker.
 [[nodiscard]] std::optional<server_mark> server_mark_of(const membership::member_record& node);
 
 /// Follows the `version` of a node that only emits, such as the child of a Node job. Such a node

@@ -90,14 +90,12 @@ void service_hub::follow_members() {
                 [&](const auto& entry) { return is_renewed || !peers_.contains(entry.first); });
   awaits_lists_ = false;
   for (const auto* member : core_.swim().live()) {
-    const auto* const link = core_.exchange().outgoing(member->record.id);
-    if (link == nullptr) continue;
+    if (core_.exchange().outgoing(member->record.id) == nullptr) continue;
     const auto [entry, is_new] = peers_.try_emplace(member->record.id);
     peer& peer_state = entry->second;
     peer_state.domain = domain_of(member->record);
-    peer_state.is_supported = link->version() >= cluster::version_services;
     if (is_new || is_renewed) announce(peer_state, /*wants_answer=*/true);
-    awaits_lists_ |= peer_state.is_supported && !peer_state.services;
+    awaits_lists_ |= !peer_state.services;
     check_scope(member->record.id, peer_state);
   }
   std::set<node_id> absent = core_.taken_over();
@@ -133,7 +131,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
       note_held(member);
       continue;
     }
-    auto state = peer_state.is_supported ? service_state::unknown : service_state::unsupported;
+    auto state = service_state::unknown;
     const auto& services = uses_tunnel(service, id) && tunnels_.at(id).services
                                ? tunnels_.at(id).services
                                : peer_state.services;
@@ -208,7 +206,6 @@ cluster::service_list service_hub::own_list(bool wants_answer) const {
 }
 
 void service_hub::announce(peer& peer_state, bool wants_answer) {
-  if (!peer_state.is_supported) return;
   peer_state.backlog.push(own_list(wants_answer));
   has_backlog_ = true;
 }

@@ -92,7 +92,6 @@ class service_hub {
     std::string unfinished;  // The parts of a message so far.
   };
   struct peer : inbox {
-    bool is_supported = true;
     /// True once it was reported that the peer shares no scope with this node.
     bool has_other_scope = false;
     std::uint64_t first_serial = 0;

@@ -100,13 +100,12 @@ void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_poin
   hear(tunnel_to(incoming->source), list);
 }
 
-// Returns the possible first nodes on the way to a peer. Only releases that announce a failure
-// domain can relay.
+// Returns the possible first nodes on the way to a peer.
 std::vector<node_id> service_hub::hops_to(const node_id& peer_id) const {
   if (is_linked(peer_id)) return {peer_id};
   std::vector<node_id> hops;
   for (const auto& [id, peer_state] : peers_) {
-    if (peer_state.domain.is_announced && is_linked(id)) hops.push_back(id);
+    if (is_linked(id)) hops.push_back(id);
   }
   return hops;
 }
@@ -115,10 +114,7 @@ std::vector<node_id> service_hub::hops_to(const node_id& peer_id) const {
 void service_hub::settle_tunnels(time_point now) {
   const auto is_relayed = [](const auto& entry) { return entry.second.service->is_relayed(); };
   for (const node_id& id : core_.unlinked()) {
-    const auto found = peers_.find(id);
-    if (found != peers_.end() && found->second.domain.is_announced &&
-        std::ranges::any_of(own_services_, is_relayed))
-      tunnel_to(id);
+    if (peers_.contains(id) && std::ranges::any_of(own_services_, is_relayed)) tunnel_to(id);
   }
   wake_ = time_point::max();
   has_tunnel_backlog_ = false;

@@ -192,6 +192,15 @@ void socket_network::on_dial_answered(const address& endpoint, const address& pe
   reach_->dial_answered(endpoint, peer);
 }
 
+void socket_network::on_outdated(const links::peer_info& peer) {
+  member_record record;
+  record.id = peer.id;
+  record.epoch = peer.epoch;
+  record.name = peer.name;
+  record.endpoint = peer.endpoint;
+  node_->core().met_outdated(home_.now(), record);
+}
+
 void socket_network::on_vacated(const address& endpoint) {
   node_->core().link_refused(home_.now(), endpoint);
 }
@@ -240,8 +249,8 @@ void socket_network::member_changed(const address& endpoint) {
   links_->set_member(endpoint, is_live);
   has_had_member_ = true;
   reach_->members_changed();
-  // A node whose name is taken forgets all members. They have not left, so the stored list stays.
-  if (!core.swim().name_holder()) remember_members();
+  // A node that stays out forgets all members. They have not left, so the stored list stays.
+  if (!core.swim().blocker()) remember_members();
 }
 
 void socket_network::remember_members() {

@@ -68,6 +68,7 @@ class socket_network final : public node_network,
                       std::string_view reason) override;
   void on_dial_answered(const membership::address& endpoint,
                         const membership::address& peer) override;
+  void on_outdated(const links::peer_info& peer) override;
   void on_vacated(const membership::address& endpoint) override;
   [[nodiscard]] const membership::member_record* member_at(
       const membership::address& endpoint) const override;

@@ -121,8 +121,7 @@ void fields(Io& io, survey& value) {
 
 template <class Io>
 void fields(Io& io, report& value) {
-  io(value.number, value.copies, value.has_joined);
-  wire::later_fields(io, value.served_before);
+  io(value.number, value.copies, value.has_joined, value.served_before);
 }
 
 template <class Io>

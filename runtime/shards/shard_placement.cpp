@@ -24,10 +24,10 @@ struct provider {
 };
 
 /// Chooses the shard's owner or next replica among the nodes from the index `rank` on, and swaps it
-/// to that index. With `spreads`, only the nodes in the least used zone and host compete. `names`
-/// are the ids of `nodes`.
-void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
-                   std::vector<provider>& nodes, std::vector<std::string>& names) {
+/// to that index. Only the nodes in the least used zone and host compete. `names` are the ids of
+/// `nodes`.
+void choose_holder(const std::string& shard, std::size_t rank, std::vector<provider>& nodes,
+                   std::vector<std::string>& names) {
   const auto exchange = [&](std::size_t a, std::size_t b) {
     std::swap(nodes[a], nodes[b]);
     std::swap(names[a], names[b]);
@@ -40,7 +40,7 @@ void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
     }
     return uses;
   };
-  std::size_t end = spreads && rank != 0 ? rank + 1 : nodes.size();
+  std::size_t end = rank != 0 ? rank + 1 : nodes.size();
   for (std::size_t i = end; i < nodes.size(); ++i) {
     if (uses_of(nodes[i]) < uses_of(nodes[rank])) end = rank;
     if (uses_of(nodes[i]) <= uses_of(nodes[rank])) exchange(end++, i);
@@ -62,11 +62,10 @@ void shard_placement::update(const cluster::roster& members, bool is_leaving) {
     has_several_hosts_ |= !leaves && peer.domain.host != members.domain.host;
   }
   std::ranges::sort(nodes, {}, &provider::id);
-  const bool spreads = std::ranges::all_of(nodes, &failure_domain::is_announced, &provider::domain);
   std::string description;
   for (const provider& node : nodes) {
     description += node.id.text() + (node.is_leaving ? '-' : '+');
-    if (spreads) description += fmt::format("{}/{} ", node.domain.zone, node.domain.host);
+    description += fmt::format("{}/{} ", node.domain.zone, node.domain.host);
   }
   const auto digest = directory::siphash({}, description);
   if (std::exchange(digest_, digest) == digest) return;
@@ -80,7 +79,7 @@ void shard_placement::update(const cluster::roster& members, bool is_leaving) {
     holders_[shard].clear();
     is_on_one_host_[shard] = copies_ > 1;
     for (std::size_t rank = 0; rank < std::min(copies_, nodes.size()); ++rank) {
-      choose_holder(std::to_string(shard), rank, spreads, nodes, names);
+      choose_holder(std::to_string(shard), rank, nodes, names);
       holders_[shard].push_back(nodes[rank].id);
       if (nodes[rank].domain.host != nodes.front().domain.host) is_on_one_host_.reset(shard);
     }

@@ -57,7 +57,6 @@ void cluster_scenario::begin(world& w, const plan& p) {
   }
   if (p.links_only) {
     wired.link = {};
-    one_version_ = 0;
     deaths_are_wrong_ = true;
   }
 }
@@ -83,10 +82,9 @@ void cluster_scenario::vary(random_source& random) {
   if (random.below(2) == 0) wired.lost_of_1000 = 1 + static_cast<std::uint32_t>(random.below(10));
   if (random.below(3) == 0) wired.doubled_of_1000 = 10;
   if (random.below(3) == 0) options_.work_max = milliseconds(10 + random.below(400));
-  if (random.below(3) == 0) one_version_ = random.next();
-  constexpr std::array versions{cluster::version_min, cluster::version_holding,
-                                cluster::version_max};
-  the_version_ = versions.at(random.below(versions.size()));
+  // These draws are unused. The seeds that planted_test.cpp names depend on them.
+  if (random.below(3) == 0) (void)random.next();
+  (void)random.below(3);
   own_windows_ = random.below(2) == 0;
   few_tags_ = random.below(4) == 0;
   if (random.below(3) == 0) wired.link.hold_time = seconds(3 + random.below(12));
@@ -94,9 +92,6 @@ void cluster_scenario::vary(random_source& random) {
 
 std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& boot) {
   cluster_options options = options_;
-  if (((one_version_ >> (boot.machine % 64)) & 1U) != 0) {
-    options.wired.versions = {the_version_, the_version_};
-  }
   if (own_windows_) options.wired.link.window_bytes = 1000 + boot.machine * 700;
   options.wired.timing.needs_prompt_counts = boot.boot % 2 == 0;
   if (few_tags_) options.wired.membership.tag = node_tag{static_cast<std::uint32_t>(boot.boot % 3)};
@@ -299,9 +294,6 @@ void cluster_scenario::check_hello(const cluster_node& who, const cluster_node& 
   const auto* out = who.exchange().outgoing(other.self());
   if (out == nullptr) return;
   const std::string name = fmt::format("n{}", other.boot().machine);
-  if (out->version() != cluster::common_version(who.options().versions, other.options().versions)) {
-    wrong(who, "does not use the newest common version with " + name);
-  }
   if (out->window_bytes() != other.options().link.window_bytes) {
     wrong(who, "does not know the window of " + name);
   }

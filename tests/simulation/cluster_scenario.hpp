@@ -83,8 +83,6 @@ class cluster_scenario final : public scenario {
 
   world* world_ = nullptr;
   cluster_options options_;
-  std::uint64_t one_version_ = 0;  // a bit for each machine that knows only this version:
-  std::uint8_t the_version_ = cluster::version_min;
   bool own_windows_ = false;  // each machine has another window
   bool few_tags_ = false;
   bool calm_ = false;

@@ -24,9 +24,7 @@ const cluster_node* gap_audit::running(const node_id& id) const {
 }
 
 bool gap_audit::is_exempt(const cluster_node& a, const cluster_node& b) const {
-  return std::min(a.options().versions.newest, b.options().versions.newest) <
-             cluster::version_holding ||
-         renewed_.contains(a.self()) || renewed_.contains(b.self());
+  return renewed_.contains(a.self()) || renewed_.contains(b.self());
 }
 
 void gap_audit::skipped(const cluster_node& source, const cluster_node& other,

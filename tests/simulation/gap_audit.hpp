@@ -5,8 +5,7 @@
 //
 // A gap is allowed only after such an event, after a discarded queue, and if its source has ended
 // or was silent for a whole hold. A queue may be discarded only if it is full or its hold is over.
-// So a shorter partition or pause loses nothing. Nodes with an older version or a new id are
-// exempt.
+// So a shorter partition or pause loses nothing. Nodes with a new id are exempt.
 #pragma once
 
 #include "tests/simulation/cluster_node.hpp"

@@ -43,7 +43,6 @@ gossamer::node::core_settings core_settings_of(const environment& env, const boo
                                                const wired_options& options) {
   gossamer::node::core_settings s{settings_of(env, boot, options.membership), options.timing, {}};
   s.messages.link = options.link;
-  s.messages.versions = options.versions;
   s.membership.metadata +=
       gossamer::node::domain_metadata("", std::to_string(boot.machine / options.nodes_per_host));
   s.members_min = options.members_min;

@@ -32,8 +32,6 @@ struct wired_options {
   std::uint32_t lost_of_1000 = 0;
   std::uint32_t doubled_of_1000 = 0;
   std::uint32_t damaged_of_1000 = 0;
-  /// The versions of the cluster's messages that this node knows.
-  cluster::known_versions versions;
   /// If false, the node does not note when it wrote frames, which only the checks need.
   bool is_audited = true;
   /// So many consecutive machines share a host.

@@ -1,5 +1,5 @@
 # Plants defects into copies of the sources of runtime/affinity, as plant_recovery.cmake does.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 

@@ -2,7 +2,7 @@
 # until `gossamer::planted_defect` has its number.
 #
 #   cmake -DFROM=<runtime/cluster> -DTO=<folder> -P plant_cluster.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 
@@ -16,8 +16,8 @@ plant(ack_gatherer.cpp "if (node.settled.contains(socket)) {" "if (!planted(203)
 plant(outgoing_link.cpp "time_point::min() : heartbeat_at();"
   "time_point::min() : planted(204) && !resuming_ ? time_point::max() : heartbeat_at();")
 # 205: a receiver skips a missing batch without a gap
-plant(incoming_link.cpp "decoded.head.sequence > expected_ &&" "!planted(205) && decoded.head.sequence > expected_ &&")
-plant(incoming_link.cpp "  if (decoded.count == 0) return accepted;" "  if (planted(205)) accepted.lost = 0;\n  if (decoded.count == 0) return accepted;")
+plant(incoming_link.cpp "  if (decoded.head.sequence > expected_)"
+  "  if (planted(205)) (void)advance_over(decoded.head.sequence, decoded.head.bytes_before);\n  if (decoded.head.sequence > expected_)")
 # 206: the messages of a repeated batch are delivered twice
 plant(incoming_link.cpp "|| end <= expected_" "|| (!planted(206) && end <= expected_)")
 plant(incoming_link.cpp "return numbered.sequence < expected_;" "return !planted(206) && numbered.sequence < expected_;")
@@ -40,8 +40,7 @@ plant(ack_gatherer.cpp "  node->expected = report.count;\n" "  node->expected = 
 plant(peer_channel.cpp "if (worst != retention::transient)" "if (planted(213) || worst != retention::transient)")
 # 214: a node uses its own window for what it sends
 plant(peer_channel.cpp "open(*version, greeting->window_bytes)"
-  "open(planted(215) ? context_.settings.versions.newest : *version, planted(214) ? context_.settings.link.window_bytes : greeting->window_bytes)")
-# 215 (above): a node uses its newest version, even if the peer does not know it
+  "open(*version, planted(214) ? context_.settings.link.window_bytes : greeting->window_bytes)")
 # 216: a reset also drops the held messages
 plant(peer_channel.cpp "if (kind != retention::held)" "if (planted(216) || kind != retention::held)")
 # 217: answers do not name the members that are down

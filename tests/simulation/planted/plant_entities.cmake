@@ -2,7 +2,7 @@
 # until `gossamer::planted_defect` has its number.
 #
 #   cmake -DFROM=<runtime/entities> -DTO=<folder> -P plant_entities.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 

@@ -2,7 +2,7 @@
 # them. Each is inactive until `gossamer::planted_defect` has its number.
 #
 #   cmake -DFROM=<runtime/membership> -DTO=<folder> -P plant_membership.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 
 # 1: accusations are not refuted

@@ -2,7 +2,7 @@
 # until `gossamer::planted_defect` has its number. Those above 300 need sessions or entities.
 #
 #   cmake -DFROM=<runtime/node> -DTO=<folder> -P plant_node.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 

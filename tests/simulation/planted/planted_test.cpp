@@ -70,8 +70,8 @@ INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
                                            planting{204, 3}, planting{205, 2}, planting{206, 5},
                                            planting{207, 2}, planting{208, 8}, planting{209, 2},
                                            planting{210, 15}, planting{211, 3}, planting{212, 2},
-                                           planting{213, 12}, planting{214, 3}, planting{215, 2},
-                                           planting{216, 12}, planting{217, 2}, planting{219, 2}),
+                                           planting{213, 12}, planting{214, 3}, planting{216, 12},
+                                           planting{217, 2}, planting{219, 2}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,

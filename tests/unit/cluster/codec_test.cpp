@@ -10,39 +10,6 @@
 namespace gossamer::cluster {
 namespace {
 
-/// The messages that a node of that version can send.
-message as_of(std::uint8_t version, message m) {
-  if (auto* beat = std::get_if<heartbeat>(&m); beat && version < version_idling) {
-    beat->needs_answer = true;
-    beat->is_idle = false;
-  }
-  if (version >= version_holding) return m;
-  if (auto* at = issue_time_of(m)) *at = {};
-  if (auto* frame = std::get_if<layer_message>(&m)) frame->is_for_actor = false;
-  if (auto* beat = std::get_if<heartbeat>(&m))
-    *beat = {beat->session, beat->position, beat->position_bytes, beat->cause};
-  if (auto* beat = std::get_if<heartbeat>(&m); beat && version < 3) beat->cause = gap_cause::reset;
-  if (auto* asking = std::get_if<count_sockets>(&m); asking && version < 5) asking->purpose = {};
-  if (auto* count = std::get_if<socket_count>(&m); count && version < 5) count->unconfirmed.clear();
-  if (version >= 2) return m;
-  if (auto* plain = std::get_if<broadcast>(&m)) plain->from.clear();
-  if (auto* asking = std::get_if<broadcast_ack>(&m)) asking->from.clear();
-  return m;
-}
-
-std::vector<message> known_in(std::uint8_t version) {
-  auto all = one_of_each();
-  std::erase_if(all, [version](const message& m) {
-    const bool is_new =
-        std::holds_alternative<gap_marker>(m) || std::holds_alternative<forward_frames>(m);
-    const bool is_of_services =
-        type_of(m) >= type_of(service_list{}) && type_of(m) < link_types_begin;
-    if (is_of_services && type_of(m) >= type_of(member_list{})) return version < version_holding;
-    return (is_new && version < 3) || (is_of_services && version < version_services);
-  });
-  return all;
-}
-
 std::vector<message> decoded_messages(std::string_view batch_bytes) {
   const auto b = decode(batch_bytes);
   EXPECT_TRUE(b.has_value()) << b.error().message();
@@ -93,7 +60,7 @@ void write_golden(std::uint8_t version) {
       "source_ended",  "cursor_query",    "cursor_answer",      "member_ended",   "removal_report",
       "credit",        "heartbeat",       "directory_head"};
   std::ofstream out(path_of(version));
-  for (const message& m : known_in(version)) {
+  for (const message& m : one_of_each()) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())
         << '\n';
   }
@@ -110,8 +77,8 @@ TEST(ClusterCodec, KeepsTheBytesOfAllVersions) {
   for (std::uint8_t version = version_min; version <= version_max; ++version) {
     if (std::getenv("GOLDEN_REWRITE") != nullptr && version == version_max) write_golden(version);
     const auto golden = read_golden(version);
-    EXPECT_EQ(golden.size(), known_in(version).size());
-    for (const message& m : known_in(version)) {
+    EXPECT_EQ(golden.size(), one_of_each().size());
+    for (const message& m : one_of_each()) {
       const auto kept = golden.find(type_of(m));
       ASSERT_NE(kept, golden.end()) << int{type_of(m)};
       EXPECT_EQ(hex(record_of(m, version).view()), kept->second) << int{type_of(m)};
@@ -122,10 +89,10 @@ TEST(ClusterCodec, KeepsTheBytesOfAllVersions) {
 TEST(ClusterCodec, DecodesTheStoredBytesOfAllVersions) {
   for (std::uint8_t version = version_min; version <= version_max; ++version) {
     const auto golden = read_golden(version);
-    for (const message& m : known_in(version)) {
+    for (const message& m : one_of_each()) {
       const bytes record(from_hex(golden.at(type_of(m))));
       const auto read = decoded_messages(make_batch({version, 1, 0}, {&record, 1}).view());
-      EXPECT_EQ(read, std::vector{as_of(version, m)});
+      EXPECT_EQ(read, std::vector{m});
     }
   }
 }

@@ -134,9 +134,9 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
   one.member_up(node_named(2), now_);
   one.member_up(node_named(3), now_);
   EXPECT_TRUE(one.send(both, broadcast{image_of("[\"a\"]"), {}, "x"}, priority::data, t0).empty());
-  ASSERT_FALSE(one.receive(id(2), hello_of({1, 1}).view(), t0));
-  ASSERT_FALSE(one.receive(id(3), hello_of({2, 9}).view(), t0));
-  ASSERT_FALSE(one.receive(id(2), batch_of({credit{1}}, {1, 1, 0}).view(), t0));
+  ASSERT_FALSE(one.receive(id(2), hello_of({1, version_max}).view(), t0));
+  ASSERT_FALSE(one.receive(id(3), hello_of({version_max, 9}).view(), t0));
+  ASSERT_FALSE(one.receive(id(2), batch_of({credit{1}}).view(), t0));
   ASSERT_FALSE(one.receive(id(3), batch_of({credit{2}}).view(), t0));
   const auto batches = one.take(t0).batches;
   EXPECT_EQ(batches.size(), 4U);
@@ -144,8 +144,8 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
     if (is_hello(joined(b.parts))) continue;
     const auto read = decode(joined(b.parts));
     ASSERT_TRUE(read.has_value());
-    EXPECT_EQ(read->head.version, b.to == id(2) ? 1 : version_max);
-    EXPECT_EQ(std::get<broadcast>(read->messages.at(0).content).from, b.to == id(2) ? "" : "x");
+    EXPECT_EQ(read->head.version, version_max);
+    EXPECT_EQ(std::get<broadcast>(read->messages.at(0).content).from, "x");
   }
 }
 
@@ -153,7 +153,7 @@ TEST_F(Exchange, NamesBothRangesIfThereIsNoCommonVersion) {
   const error_code why = node(1).receive(id(2), hello_of({8, 9}).view(), now_);
   EXPECT_EQ(why, errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), why),
-            "no common version: this node knows 1 to 7, and n2 knows 8 to 9");
+            "no common version: this node knows 7 to 7, and n2 knows 8 to 9");
   EXPECT_EQ(node(1).send(id(2), request_refusal{}, priority::data, now_), errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), errc::malformed), "malformed message");
 }
@@ -507,16 +507,6 @@ TEST_F(Exchange, ReportsDroppedActorMessagesAsAGapWithoutClients) {
   EXPECT_TRUE(delivered_[2].empty());
   ASSERT_EQ(gaps_at(2).size(), 1U);
   EXPECT_FALSE(notices_[2].back().affects_clients);
-}
-
-TEST_F(Exchange, HoldsNothingForAnOlderRelease) {
-  settings_.versions.newest = version_holding - 1;
-  SetUp();
-  take_down();
-  ASSERT_FALSE(say(1, 2, "a"));
-  bring_back();
-  EXPECT_EQ(heard_by(2), "");
-  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
 }
 
 TEST_F(Exchange, NamesAHeldMemberWithoutWaitingForIt) {

@@ -61,7 +61,7 @@ class lossy_pair {
     const std::uint64_t session = b.head.session;
     const auto in = in_.accept(std::move(b), now_);
     ASSERT_TRUE(in.has_value());
-    for (const auto& m : in->messages) {
+    for (const auto& m : *in) {
       ASSERT_GE(number_of(m.content), expected_);
       ASSERT_TRUE(number_of(m.content) == expected_ || gap_);
       expected_ = number_of(m.content) + 1;

@@ -36,7 +36,7 @@ class Link : public ::testing::Test {
       }
       auto arrived = in_.accept(std::move(b), now);
       EXPECT_TRUE(arrived.has_value());
-      for (auto& m : arrived->messages) all.push_back(std::move(m));
+      for (auto& m : *arrived) all.push_back(std::move(m));
     }
     in_.handed_over();
     return all;
@@ -254,8 +254,8 @@ TEST_F(Link, ResendsWhatABrokenConnectionHasLost) {
 TEST_F(Link, DeliversNothingTwice) {
   for (std::uint32_t i = 0; i < 2; ++i) ASSERT_FALSE(push(i));
   const auto b = decode(joined(out_.flush(t0).at(0))).value();
-  EXPECT_EQ(in_.accept(b, t0)->messages.size(), 2U);
-  EXPECT_TRUE(in_.accept(b, t0)->messages.empty());
+  EXPECT_EQ(in_.accept(b, t0)->size(), 2U);
+  EXPECT_TRUE(in_.accept(b, t0)->empty());
   EXPECT_EQ(in_.counters().duplicates, 2U);
 }
 
@@ -263,11 +263,6 @@ TEST_F(Link, RefusesABatchAfterAMissingOne) {
   for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
   const auto batches = out_.flush(t0);
   EXPECT_EQ(in_.accept(decode(joined(batches.at(1))).value(), t0).error(), errc::out_of_order);
-}
-
-TEST_F(Link, CountsMissingBatchesOfAnEarlierVersionAsLost) {
-  const std::vector records{record_of(ack_expect{}, 2)};
-  EXPECT_EQ(in_.accept(decode(make_batch({2, 1, 3}, records).view()).value(), t0)->lost, 3U);
 }
 
 TEST_F(Link, TellsThePeerOnceWhyItHasDiscardedMessages) {
@@ -307,7 +302,7 @@ TEST_F(Link, RefusesAPeerThatIgnoresItsCredit) {
 TEST_F(Link, UnknownMessagesUseANumberButNoCredit) {
   const std::vector records{bytes(std::string_view("\xc8\x00\x00\x00\x00", 5)), small(1)};
   const auto in = in_.accept(decode(make_batch({version_max, 1, 0}, records).view()).value(), t0);
-  EXPECT_EQ(in->lost, 0U);
+  EXPECT_TRUE(in.has_value());
   EXPECT_EQ(in_.counters().skipped, 1U);
   in_.handed_over();
   EXPECT_EQ(in_.due(t0 + 1s), (credit{1, 2, 0, 0, 5}));

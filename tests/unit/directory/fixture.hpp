@@ -92,11 +92,21 @@ class cluster {
   /// Sees each frame before it reaches a node. If it returns false, the frame is lost.
   std::function<bool(std::size_t from, std::size_t to, std::string& frame)> tap;
 
+  /// All nodes keep filtering, as they do while they send requests to a room without members.
   void pass(duration d) {
-    const time_point until = now_ + d;
-    while (step(until)) {
-    }
-    now_ = until;
+    const time_point end = now_ + d;
+    const room_key unused = room("unused");
+    do {
+      for (std::size_t i = 0; i < size(); ++i) {
+        run(i, [&](auto& core) {
+          return core.count_message(now_, {&unused, 1}, {.is_request = true}).orders;
+        });
+      }
+      const time_point until = std::min<time_point>(end, now_ + 30s);
+      while (step(until)) {
+      }
+      now_ = until;
+    } while (now_ < end);
   }
 
   [[nodiscard]] std::vector<std::size_t> targets(std::size_t at, std::vector<room_key> rooms) {

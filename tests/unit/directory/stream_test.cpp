@@ -400,21 +400,16 @@ TEST(DirectoryStream, SendsOnlyDigestsWhenIdle) {
   EXPECT_GE(frames, 24U);
 }
 
-TEST(DirectoryAcks, OfACountAreLateOnlyForAReleaseThatExpectsThat) {
-  for (const bool is_old : {false, true}) {
-    cluster nodes(2);
-    member writer = nodes.about(0);
-    writer.awaits_all_acks = is_old;
-    nodes.run(1, [&](auto& d) { return d.member_changed(nodes.now(), member_change::up, writer); });
-    nodes.change(0, member_change::up, 1);
-    nodes.pass(2s);
-    nodes.run(0, [&](auto& d) { return d.adjust(nodes.now(), 7, 1); });
-    nodes.pass(400ms);
-    EXPECT_EQ(nodes[1].count_elsewhere(7), 1U);
-    EXPECT_EQ(nodes[0].everybody_has(nodes[0].head()), is_old);
-    nodes.pass(1s);
-    EXPECT_TRUE(nodes[0].everybody_has(nodes[0].head()));
-  }
+TEST(DirectoryAcks, OfACountWait) {
+  cluster nodes(2);
+  nodes.meet_all();
+  nodes.pass(2s);
+  nodes.run(0, [&](auto& d) { return d.adjust(nodes.now(), 7, 1); });
+  nodes.pass(400ms);
+  EXPECT_EQ(nodes[1].count_elsewhere(7), 1U);
+  EXPECT_FALSE(nodes[0].everybody_has(nodes[0].head()));
+  nodes.pass(1s);
+  EXPECT_TRUE(nodes[0].everybody_has(nodes[0].head()));
 }
 
 }  // namespace

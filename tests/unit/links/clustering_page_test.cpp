@@ -41,6 +41,8 @@ const std::vector<row>& rows() {
       {notice_kind::udp_blocked, "open UDP as well as TCP; or the nodes have different keys"},
       {notice_kind::name_conflict, "as it says"},
       {notice_kind::name_taken, "as it says, or stop the other node"},
+      {notice_kind::outdated, "[as it says](cluster.md#older-releases), or stop that node"},
+      {notice_kind::stays_out, "as it says; this node then joins by itself"},
       {notice_kind::address_contest,
        "give each node its own. Behind a port mapping, "
        "[set it to the host's address](../cluster.md#the-address-of-a-node)"},

@@ -1,4 +1,5 @@
 // The bytes of the handshake, as `docs/internals/wire/links.md` describes them.
+#include "tests/unit/base/hex.hpp"
 #include "tests/unit/links/conversation.hpp"
 
 #include <gtest/gtest.h>
@@ -9,16 +10,22 @@
 namespace gossamer::links {
 namespace {
 
-TEST(HandshakeFormat, HidesTheVersionsOnlyFromOlderReleases) {
+// Release 0.8 takes a node that sends only the first pair of versions for one of release 0.6.
+TEST(HandshakeFormat, HasTheVersionsAgainAfterTheDialledAddress) {
   peer_info info = card_of(1);
-  const std::size_t older_bytes = encode(info).size();
   info.dialled = card_of(9).endpoint;
-  EXPECT_EQ(encode(info).substr(0, older_bytes), encode(card_of(1)));
-  peer_info hiding = info;
-  hiding.hides_versions = true;
-  EXPECT_EQ(decode_peer_info(encode(hiding) + "more").value(), info);
-  const peer_info older_view = decode_peer_info(encode(hiding).substr(0, older_bytes)).value();
-  EXPECT_FALSE(cluster::common_version(older_view.versions, {}).has_value());
+  const std::string body = encode(info);
+  EXPECT_EQ(body.substr(0, body.size() - 20), encode(card_of(1)));
+  EXPECT_EQ(body.substr(body.size() - 2), "\x01\x02");
+  EXPECT_EQ(decode_peer_info(body + "more").value(), info);
+}
+
+TEST(HandshakeFormat, NamesANodeOfRelease06AndSharesNoVersionWithIt) {
+  const auto old_info = decode_peer_info(from_hex(
+      "0000000000000006000000000000000600000000000f424000000000000000000000ffff7f00000100060106"
+      "000000000080000000000000001e8480036f6c640174"));
+  EXPECT_EQ(old_info.value().name, "old");
+  EXPECT_LT(old_info.value().versions.newest, cluster::version_min);
 }
 
 TEST(HandshakeFormat, ACardNeedsAllItsFields) {

@@ -41,6 +41,18 @@ TEST(ClusterNode, ThreeNodesKnowEachOtherAndHaveALinkForEachPair) {
   }
 }
 
+TEST(ClusterNode, StaysOutOfAClusterThatSharesNoVersionOfTheMessages) {
+  cluster_settings old_settings = test_settings("a");
+  old_settings.message_versions = {1, cluster::version_min - 1};
+  test_node a(old_settings);
+  test_node b(joining("b", a));
+  const auto view = [&] { return b.on_service([&] { return b.node().view(); }); };
+  ASSERT_TRUE(eventually([&] { return !view().stay_out_reason.empty(); }));
+  EXPECT_EQ(view().stay_out_reason,
+            "the node at " + a.at().text() + " must be upgraded to release 0.8 first");
+  EXPECT_FALSE(view().has_joined);
+}
+
 TEST(ClusterNode, OthersNoticeADeath) {
   test_node a(test_settings("a"));
   auto b = std::make_unique<test_node>(joining("b", a));
@@ -97,11 +109,12 @@ TEST(ClusterNode, BothDialAtTheSameTime) {
   }
 }
 
-/// As during an update, node by node: `a` is newer in one protocol and older in the other.
+/// As during an update, node by node: `a` knows a newer version of one protocol, and an older
+/// version of the other.
 TEST(ClusterNode, JoinsThroughNodesOfOtherVersions) {
   cluster_settings other = test_settings("a");
   other.versions = {1, 2, 2};
-  other.message_versions = {cluster::version_min, cluster::version_max - 1};
+  other.message_versions = {cluster::version_min - 1, cluster::version_max};
   test_node a(other);
   test_node b(joining("b", a));
   for (test_node* const each : {&a, &b}) {

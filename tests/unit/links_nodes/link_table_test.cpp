@@ -31,7 +31,6 @@ peer_info card(unsigned n, std::string transport = {}, std::uint64_t epoch = 1) 
   return c;
 }
 
-/// `card` alone describes a node of an older release.
 peer_info card_after_dial(unsigned n, const address& dialled) {
   peer_info info = card(n);
   info.dialled = dialled;
@@ -184,52 +183,23 @@ TEST(LinkTable, OnlyADirectDialReplacesALink) {
   EXPECT_EQ(t.judge(card_after_dial(2, host(1)), {}, later).action, kind::wait);
 }
 
-TEST(LinkTable, ProtectsTheLinksOfOlderReleasesFromDialsThatMayBeIndirect) {
-  link_table t = table(1);
-  ASSERT_EQ(t.judge(card_after_dial(2, host(1)), {}, t0).action, kind::open);
-  EXPECT_FALSE(t.endangers_link(host(99)));
-  ASSERT_EQ(t.judge(card(3), {}, t0).action, kind::open);
-  EXPECT_TRUE(t.endangers_link(host(4)));
-  t.identified(host(99), card(4), t0);
-  EXPECT_FALSE(t.endangers_link(host(4)));
-  EXPECT_TRUE(t.endangers_link(host(99)));
-}
-
 TEST(LinkTable, BacksOffIfAnotherNodeAnswersForAMember) {
   link_table t = table(1);
   t.set_member(host(2), true, t0);
   ASSERT_EQ(t.judge(card(3), {}, t0).action, kind::open);
   ASSERT_THAT(t.take(t0).dial, ElementsAre(host(2)));
-  EXPECT_FALSE(t.endangers_link(host(2)));
   t.identified(host(2), card(3), t0);
   EXPECT_THAT(t.take(t0).dial, IsEmpty());
   EXPECT_THAT(t.take(t0 + link_table::retry_min).dial, ElementsAre(host(2)));
-  EXPECT_TRUE(t.endangers_link(host(2)));
-}
-
-TEST(EndEvidence, FollowsFromADropOnlyForABootThatNeverDrops) {
-  membership::member_record member;
-  peer_info peer = card(2);
-  member.id = peer.id = {2, 2};
-  end_evidence evidence;
-  evidence.met(peer);
-  evidence.closed_promptly(peer.id);
-  EXPECT_FALSE(evidence.follows_from_drop(member));
-  peer.dialled.emplace();
-  evidence.met(peer);
-  evidence.closed_promptly(peer.id);
-  EXPECT_TRUE(evidence.follows_from_drop(member));
-  member.id = {3, 3};
-  EXPECT_FALSE(evidence.follows_from_drop(member));
 }
 
 TEST(EndEvidence, FollowsFromADropOnlyIfTheLastLinkHasNotTimedOut) {
   membership::member_record member;
   peer_info peer = card(2);
   member.id = peer.id = {2, 2};
-  peer.dialled.emplace();
   end_evidence evidence;
   evidence.met(peer);
+  EXPECT_FALSE(evidence.follows_from_drop(member));
   evidence.closed_promptly(peer.id);
   EXPECT_TRUE(evidence.follows_from_drop(member));
   evidence.met(peer);

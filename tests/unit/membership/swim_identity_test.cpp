@@ -24,7 +24,7 @@ TEST_F(SwimRules, RowSameNameOtherAddressMakesTheLaterBootExit) {
   EXPECT_TRUE(asked);
   EXPECT_TRUE(exits);
   EXPECT_TRUE(told(run_for(2s), notice_kind::left_cluster));
-  EXPECT_EQ(node->name_holder(), host(3));
+  EXPECT_EQ(node->blocker(), host(3));
   EXPECT_TRUE(node->live().empty());
 
   // It waits while the other answers, and then joins through its former members.
@@ -37,7 +37,7 @@ TEST_F(SwimRules, RowSameNameOtherAddressMakesTheLaterBootExit) {
   const actions later = run_for(10s);
   EXPECT_TRUE(told(later, notice_kind::renewed));
   EXPECT_GE(later.reliables.size(), 3U);
-  EXPECT_FALSE(node->name_holder() || node->self().leaving);
+  EXPECT_FALSE(node->blocker() || node->self().leaving);
 }
 
 TEST_F(SwimRules, RowSameNameOtherAddressOnlyCountsIfTheEarlierOneAnswers) {

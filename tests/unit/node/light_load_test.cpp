@@ -170,23 +170,6 @@ TEST_F(LightLoad, ALargeEventOrARequestMakesANodeFilterForLonger) {
   EXPECT_TRUE(net_.pass(seconds(20), [&] { return !filters(1, 3) && !filters(2, 3); }));
 }
 
-TEST_F(LightLoad, AnOlderReleaseGetsEachJoinAndAHeartbeatEachSecond) {
-  net_.adjust = [](core_settings& settings) {
-    if (settings.membership.name == "2")
-      settings.messages.versions.newest = cluster::version_holding;
-  };
-  start(3);
-  EXPECT_TRUE(filters(1, 2) && filters(2, 1) && !filters(1, 3));
-  for (std::uint64_t room = 1; room <= 100; ++room) {
-    EXPECT_GT(wait_of_join(1, room), duration::zero());
-    ASSERT_TRUE(core(2).directory().said(core(1).self().id, room));
-  }
-  for (int i = 0; i < 100; ++i) {
-    net_.pass(milliseconds(100));
-    ASSERT_TRUE(core(2).exchange().silent_since(net_.now - milliseconds(1100)).empty());
-  }
-}
-
 // The cuts and pauses of the following tests begin at each phase of the heartbeats.
 TEST_F(LightLoad, AnIdleLinkThatFailsIsMissingWithinEightSeconds) {
   start(2);

@@ -31,17 +31,16 @@ struct hub_node final : node::node_core::transport, node::node_core::listener {
   static membership::address address_of(std::uint32_t number) {
     return membership::address::v4(0x0a000000U + number, 7946);
   }
-  static node::core_settings settings_of(std::uint32_t number, std::uint8_t version) {
+  static node::core_settings settings_of(std::uint32_t number) {
     node::core_settings s;
     s.membership.name = std::to_string(number);
     s.membership.endpoint = address_of(number);
     s.membership.epoch = s.membership.wall_microseconds = 1;
     if (number != 1) s.membership.seeds = {address_of(1)};
-    s.messages.versions.newest = version;
     return s;
   }
-  hub_node(std::uint32_t number, std::uint8_t version)
-      : random(number), core(*this, *this, settings_of(number, version), random, t0) {
+  explicit hub_node(std::uint32_t number)
+      : random(number), core(*this, *this, settings_of(number), random, t0) {
     hub.add("s", service);
   }
 
@@ -96,7 +95,7 @@ class hub_pair : public ::testing::Test {
  public:
   using texts = std::vector<std::string>;
 
-  explicit hub_pair(std::uint8_t version_of_b = cluster::version_max) : b(2, version_of_b) {
+  hub_pair() {
     a.other = &b;
     b.other = &a;
     a.core.start(t0);
@@ -114,16 +113,10 @@ class hub_pair : public ::testing::Test {
     b.hub.receive(a.id(), cluster::service_data{"s", total, offset, bytes(part)}, b.now);
   }
 
-  hub_node a{1, cluster::version_max};
-  hub_node b;
+  hub_node a{1};
+  hub_node b{2};
 };
 using ServiceHub = hub_pair;
-
-class hub_pair_with_old_peer : public hub_pair {
- public:
-  hub_pair_with_old_peer() : hub_pair(cluster::version_services - 1) {}
-};
-using ServiceHubWithOldPeer = hub_pair_with_old_peer;
 
 TEST_F(ServiceHub, TellsTheStateOfAPeersService) {
   EXPECT_EQ(state_of_b(), service_state::present);
@@ -138,10 +131,6 @@ TEST_F(ServiceHub, TellsTheStateOfAPeersService) {
 TEST_F(ServiceHub, TellsOfTheJoin) {
   EXPECT_TRUE(a.service->roster.has_joined);
   EXPECT_TRUE(b.service->roster.has_joined);
-}
-
-TEST_F(ServiceHubWithOldPeer, CallsItUnsupported) {
-  EXPECT_EQ(state_of_b(), service_state::unsupported);
 }
 
 TEST_F(ServiceHub, CutsOnlyLargeMessagesAndKeepsTheirOrder) {

@@ -11,7 +11,7 @@ namespace {
 cluster::roster two_zones(std::uint32_t self) {
   cluster::roster made{{1, self}, true};
   for (std::uint32_t i = 0; i < 8; ++i) {
-    const cluster::failure_domain domain{i / 4, i / 2, true};
+    const cluster::failure_domain domain{i / 4, i / 2};
     if (i == self) {
       made.domain = domain;
     } else {
@@ -40,20 +40,6 @@ TEST(Placement, PrefersZonesAndThenHostsAlikeOnAllNodes) {
     EXPECT_NE(all[0].low / 4, all[1].low / 4);
     EXPECT_EQ((std::set{all[0].low / 2, all[1].low / 2, all[2].low / 2}).size(), 3U);
     EXPECT_FALSE(first.is_confined(i) || owners.is_confined(i));
-  }
-}
-
-TEST(Placement, IgnoresDomainsUntilAllNodesAnnounceThem) {
-  auto nodes = two_zones(0);
-  nodes.peers.back().domain.is_announced = false;
-  const auto mixed = placed(nodes, 2);
-  for (auto& one : nodes.peers) one.domain = nodes.domain = {};
-  const auto old = placed(nodes, 2);
-  EXPECT_EQ(mixed.digest(), old.digest());
-  for (std::size_t i = 0; i < shard_count; ++i) {
-    const auto& all = mixed.holders_of(i);
-    EXPECT_EQ(all, old.holders_of(i));
-    EXPECT_EQ(mixed.is_confined(i), all[0].low / 2 == all[1].low / 2);
   }
 }
 

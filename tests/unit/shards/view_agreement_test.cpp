@@ -142,8 +142,7 @@ TEST(ViewAgreement, WaitsForAnUnknownPeerButNotForOneWithoutTheService) {
 
   core.set_roster(roster_with({{there, service_state::unknown}}));
   EXPECT_FALSE(core.is_agreed(t0));
-  core.set_roster(
-      roster_with({{there, service_state::absent}, {third, service_state::unsupported}}));
+  core.set_roster(roster_with({{there, service_state::absent}}));
   EXPECT_TRUE(core.is_agreed(t0));
 }
 
