@@ -55,6 +55,13 @@ std::string refused_by(const notice& change, const std::string& subject) {
   return fmt::format("{} refuses this node", subject);
 }
 
+std::string name_taken(const std::string& name, const std::string& holder) {
+  return fmt::format(
+      "the name {} belongs to the node at {}, so this node is unready and stays out until that one "
+      "has gone: give it another cluster_name",
+      name, holder);
+}
+
 std::string outdated(const std::string& subject) {
   return fmt::format("{0} refused: its release is older than {1}; upgrade it to {1} first", subject,
                      release_min);
@@ -114,12 +121,7 @@ log_line log_line_of(const notice& change) {
       return {log_level::error,
               fmt::format("the node at {} has this node's name, {}: give each its own cluster_name",
                           address_text, name)};
-    case notice_kind::name_taken:
-      return {log_level::error,
-              fmt::format(
-                  "the name {} belongs to the node at {}, so this node is unready and stays out "
-                  "until that one has gone: give it another cluster_name",
-                  name, address_text)};
+    case notice_kind::name_taken: return {log_level::error, name_taken(name, address_text)};
     case notice_kind::outdated: return {log_level::warn, outdated(subject)};
     case notice_kind::stays_out: return {log_level::error, stays_out(subject)};
     case notice_kind::address_contest:
