@@ -60,7 +60,7 @@ services:
         test -s url || sed 's|.*|postgresql://gossamer:&@postgres/gossamer|' password > url
 
   postgres:
-    image: postgres:17
+    image: postgres:19  # It refuses the data of another major version. For that, see docs/reference/containers.md.
     restart: unless-stopped
     depends_on:
       secret: {condition: service_completed_successfully}
@@ -68,6 +68,7 @@ services:
       POSTGRES_USER: gossamer
       POSTGRES_DB: gossamer
       POSTGRES_PASSWORD_FILE: /run/store/password
+      PGDATA: /var/lib/postgresql/data  # The image's default depends on its version, and may lie outside the volume.
     volumes: ["store-secret:/run/store:ro", "database:/var/lib/postgresql/data"]
     healthcheck:
       # The check uses TCP, because the temporary server of the first start already answers on the Unix socket.
@@ -106,7 +107,7 @@ services:
       GOSSAMER_OPS_LISTEN: ${NETWORK:-172.29.87}.13:9464
 
   nginx:
-    image: nginx:1.28
+    image: nginx:1.31
     restart: unless-stopped
     depends_on:
       node1: {condition: service_healthy}

@@ -58,6 +58,9 @@ class Containers(unittest.TestCase):
         self.assertEqual(find(r"(?:STATE_DIRECTORY, value|revoked-users, mountPath): (.*)}", DEPLOYMENT), folder * 2)
         self.assertNotIn("GOSSAMER_CLUSTER_STATE_DIR", DOCKERFILE + COMPOSE + DEPLOYMENT, "it would win over a user's file")
 
+    def test_any_version_of_postgres_has_its_data_at_the_top_of_the_volume(self):
+        self.assertEqual(find(r"PGDATA: (\S+)", COMPOSE), find(r'"database:(.*?)"', COMPOSE))
+
     def test_the_context_has_every_folder_of_the_build(self):
         (folders,) = find(r"^foreach\(folder([^)]*)\)", read("CMakeLists.txt"))
         needed = {folder.split("/")[0] for folder in folders.split()} | {"cmake", "deploy", "examples"}

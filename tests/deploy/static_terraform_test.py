@@ -47,6 +47,14 @@ class StaticTerraform(unittest.TestCase):
         constraints = {tuple(re.findall(r'version += "(.+?)"', (folder / "versions.tf").read_text())) for folder in FOLDERS}
         self.assertEqual([len(pair) for pair in constraints], [2], constraints)
 
+    def test_a_newer_engine_changes_no_existing_server(self):
+        resources = re.findall(r"(?ms)^resource .*?^}", "".join(map(text, FOLDERS)))
+        servers = [body for body in resources if re.search(r"engine_version += ", body)]
+        self.assertEqual(len(servers), 2)
+        for body in servers:
+            versioned = re.findall(r"(?m)^  (engine_version|parameter_group_name) += ", body)
+            self.assertIn(f"ignore_changes = [{', '.join(versioned)}]", body)
+
     def test_only_examples_configure_a_provider(self):
         self.assertEqual([folder.name for folder in FOLDERS if blocks(folder, "provider")], ["nlb", "alb", "express"])
 

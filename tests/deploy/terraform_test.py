@@ -489,6 +489,7 @@ class Nlb(Example, unittest.TestCase):
         [cls.database] = aws("rds", cls.region).describe_db_instances()["DBInstances"]
         groups = [group["VpcSecurityGroupId"] for group in cls.database["VpcSecurityGroups"]]
         [cls.database_group] = aws("ec2", cls.region).describe_security_groups(GroupIds=groups)["SecurityGroups"]
+        (cls.folder / "version_override.tf").write_text('resource "aws_db_instance" "postgres" {\n  engine_version = "99"\n}\n')
         # Only a plan, because moto cannot start an instance refresh.
         output = terraform(cls.folder, "plan", "-json", "-refresh=false", "-var=package=../../tests/stub_amd64.deb")
         changes = [event["change"] for event in events(output, "planned_change")]
@@ -524,7 +525,7 @@ class Nlb(Example, unittest.TestCase):
         self.assertEqual(self.target_attributes["target_health_state.unhealthy.connection_termination.enabled"], "false")
         self.assertGreater(int(self.target_attributes["target_health_state.unhealthy.draining_interval_seconds"]), 15 + 60)
 
-    def test_a_new_package_updates_the_group_and_keeps_the_secret(self):
+    def test_a_new_release_updates_the_group_and_keeps_the_secret_and_the_version_of_the_database(self):
         self.assertEqual(self.upgrade, {"aws_s3_object.packages": "update", "terraform_data.package_version": "replace",
                                         "terraform_data.gossamer_deployment": "update", "aws_launch_template.node": "update",
                                         "aws_autoscaling_group.nodes": "update"})

@@ -57,8 +57,8 @@ resource "aws_elasticache_replication_group" "redis" {
   replication_group_id = var.name
   description          = "Emitters of a gossamer cluster"
   engine               = "valkey"
-  engine_version       = "8.0"
-  parameter_group_name = "default.valkey8"
+  engine_version       = "9.1"
+  parameter_group_name = "default.valkey9"
   node_type            = "cache.t4g.micro"
   port                 = 6379
   subnet_group_name    = aws_elasticache_subnet_group.redis[0].name
@@ -69,6 +69,11 @@ resource "aws_elasticache_replication_group" "redis" {
   multi_az_enabled           = true
   transit_encryption_enabled = true
   at_rest_encryption_enabled = true
+
+  # The version applies only to a new group, because an upgrade restarts the servers, and so loses the events of that time.
+  lifecycle {
+    ignore_changes = [engine_version, parameter_group_name]
+  }
 }
 
 resource "aws_ssm_parameter" "redis_url" {

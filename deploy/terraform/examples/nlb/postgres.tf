@@ -50,7 +50,7 @@ resource "aws_db_instance" "postgres" {
 
   identifier             = var.name
   engine                 = "postgres"
-  engine_version         = "17"
+  engine_version         = "18"
   instance_class         = "db.t4g.small" # A micro instance allows too few connections.
   db_subnet_group_name   = aws_db_subnet_group.postgres[0].name
   vpc_security_group_ids = [aws_security_group.postgres[0].id]
@@ -68,6 +68,11 @@ resource "aws_db_instance" "postgres" {
 
   # A destroy deletes the messages and their backups. In production, remove this line and set deletion_protection.
   skip_final_snapshot = true
+
+  # The version applies only to a new database, because a major upgrade stops the database and cannot be undone.
+  lifecycle {
+    ignore_changes = [engine_version]
+  }
 }
 
 # sslmode=require encrypts, but does not verify the server, because Debian does not have the authorities of RDS.
