@@ -17,7 +17,7 @@ case ${1:-} in
   awscli) packages=(awscli=2) ;;
   kubernetes) packages=(kubernetes-helm=4 kubernetes-server=1.34 kubernetes-client=1.34 etcd docker-compose) ;;
   actionlint) packages=(actionlint=1.7.12) ;;
-  javascript) packages=(@yarnpkg/cli-dist@4.19.0 pnpm@10.34.11 next@16.5.3 react@19.3.1 react-dom@19.3.1 nitropack@2.14.0
+  javascript) packages=(@yarnpkg/cli-dist@4.19.0 pnpm@12.32.0 next@16.5.3 react@19.3.1 react-dom@19.3.1 nitropack@2.14.0
     socket.io@4.8.4 "@oven/bun-linux-$(uname -m | sed s/x86_64/x64/)@1.5.0") ;;
   promtool) if apt-cache show promtool > /dev/null 2>&1; then packages=(promtool); else packages=(prometheus); fi ;;
   *) sed -n '2,6s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
@@ -36,7 +36,7 @@ if [[ $(cat "$folder/.installed" 2> /dev/null) != "${packages[*]}" ]]; then
   elif [[ $1 == javascript ]]; then
     npm install --prefix "$folder" --ignore-scripts --no-audit --no-fund "${packages[@]}" >&2 || die "npm cannot install ${packages[*]}"
     ln -s node_modules/.bin "$folder/bin"
-    ln -s "$folder"/node_modules/@oven/*/bin/bun "$folder/bin/"
+    ln -sf "$folder"/node_modules/{@oven/*/bin/bun,@pnpm/exe.*/pnpm} "$folder/bin/"  # as their install scripts would
   elif [[ $1 == promtool ]]; then
     # Unpacked, because installing it would start a service.
     mkdir -p "$folder"
