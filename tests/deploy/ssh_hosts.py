@@ -57,8 +57,9 @@ class Hosts:
         (self.folder / name).mkdir()
         config = self.folder / f'{namespace}.sshd'
         config.write_text(SSHD.format(address=address, folder=self.folder, name=name))
-        subprocess.Popen(['ip', 'netns', 'exec', namespace, '/usr/sbin/sshd', '-D', '-e', '-f', config],
-                         stderr=subprocess.DEVNULL)
+        # Without the loader's cache, a host has only Debian's libstdc++, whichever compiler this machine has.
+        subprocess.Popen(['ip', 'netns', 'exec', namespace, 'sh', '-c', 'mount --bind /dev/null /etc/ld.so.cache && exec "$@"',
+                          'sh', '/usr/sbin/sshd', '-D', '-e', '-f', config], stderr=subprocess.DEVNULL)
         until(lambda: attempt(self.folder / 'bin/ssh', name, 'true').returncode == 0, lambda: f'a login on {name}')
 
     def ip(self, name, *arguments):
