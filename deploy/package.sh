@@ -37,7 +37,8 @@ generator=Ninja
 [[ ! -e $build/Makefile ]] || generator="Unix Makefiles"  # CMake cannot change the choice of the quickstart.
 configure() { cmake --preset package -G "$generator" -DGOSSAMER_OPTIMIZED_PROGRAM="$1" >> "$log" 2>&1 || failed cmake; }
 : > "$log"
-[[ -e $build/build.ninja || -e $build/Makefile ]] || rm -f "$build/CMakeCache.txt"  # An attempt that failed must not fix the choice of tools.
+# An attempt that failed must not fix the choice of tools.
+[[ -e $build/build.ninja || -e $build/Makefile ]] || rm -f "$build/CMakeCache.txt"
 configure ""
 deploy/watch-build.sh "$log" "$build" all >&2 || failed "the build"
 if [[ $is_optimized == yes ]]; then

@@ -138,7 +138,8 @@ def check_deb(content: bytes, architecture: str, program: str) -> None:
         raise Unfit(f"it lacks {GOSSAMER}. For your own program, set the module's variable command")
     if executable and executable.startswith(b'\x7fELF'):
         check_architecture(architecture_of(executable), architecture)
-        symbols = symbol_versions(executable, b'GLIBC|GLIBCXX|CXXABI') - symbol_versions(files.get(OWN_RUNTIME, b''), b'GLIBCXX|CXXABI')
+        supplied = symbol_versions(files.get(OWN_RUNTIME, b''), b'GLIBCXX|CXXABI')
+        symbols = symbol_versions(executable, b'GLIBC|GLIBCXX|CXXABI') - supplied
         missing += [f'{name}_{version}' for name, version in sorted(symbols) if is_too_new(name, version)]
     if missing:
         raise Unfit(f'the instances run Debian 12, which lacks {", ".join(missing)}. {REMEDY}')

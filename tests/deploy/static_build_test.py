@@ -172,7 +172,8 @@ class InstallDeps(System):
 
     def test_an_old_tool_stops_it_before_apt_runs(self):
         self.debian(without=['libfmt-dev'])
-        for tool, arguments in (('gcc', []), ('cmake', ['--package']), ('node', []), ('python', ['--tests']), ('python', ['--site'])):
+        for tool, arguments in (('gcc', []), ('cmake', ['--package']), ('node', []), ('python', ['--tests']),
+                                ('python', ['--site'])):
             self.toolchain(**{tool: '3.0.0'})
             self.assertIn('is version 3.0.0', self.install(*arguments, code=1))
         self.assertEqual(self.calls('apt-get'), [])
