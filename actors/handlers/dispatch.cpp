@@ -120,8 +120,8 @@ namespace {
 using end_handlers = std::vector<disconnect_handler>;
 
 void call_end_handlers(socket_core& socket, disconnect_reason reason, std::string_view name,
-                       end_handlers nsp_handlers::*nsp_list,
-                       end_handlers socket_extras::*socket_list) {
+                       end_handlers nsp_handlers::* nsp_list,
+                       end_handlers socket_extras::* socket_list) {
   const auto socket_handle = socket.ref();
   const auto handlers = socket.nsp.shard(socket.home().index()).handlers;
   const handler_scope watchdog_label(socket.home(), name);

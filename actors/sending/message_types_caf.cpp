@@ -60,8 +60,8 @@ caf::error inspect_fields(Inspector& inspector, client_ack& message) {
 }
 
 template <class Inspector, class Message>
-requires is_one_of<Message, join_rooms, leave_rooms> caf::error inspect_fields(Inspector& inspector,
-                                                                               Message& message) {
+  requires is_one_of<Message, join_rooms, leave_rooms>
+caf::error inspect_fields(Inspector& inspector, Message& message) {
   return inspector(message.names);
 }
 

@@ -62,6 +62,7 @@ struct socket_by_id {
   using is_transparent = void;
   std::size_t operator()(const short_id& id) const noexcept { return short_id_hash()(id); }
   std::size_t operator()(const socket_core* socket) const noexcept { return (*this)(socket->id); }
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): callers only compare the key.
   static const short_id& key(const short_id& id) { return id; }
   static const short_id& key(const socket_core* socket) { return socket->id; }
 };

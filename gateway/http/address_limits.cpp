@@ -80,7 +80,7 @@ bool address_limits::spends_handshake(std::uint64_t key, time_point now) {
   return true;
 }
 
-void address_limits::subtract(const peer_address& address, std::uint32_t counts::*counter) {
+void address_limits::subtract(const peer_address& address, std::uint32_t counts::* counter) {
   if (sessions_max_ == 0 || address.bytes().empty()) return;
   const std::lock_guard lock(mutex_);
   const auto entry = open_.find(key_of(address));

@@ -62,7 +62,7 @@ class address_limits {
   };
   [[nodiscard]] std::uint64_t key_of(const peer_address& address) const;
   [[nodiscard]] bool spends_handshake(std::uint64_t key, time_point now);
-  void subtract(const peer_address& address, std::uint32_t counts::*counter);
+  void subtract(const peer_address& address, std::uint32_t counts::* counter);
 
   const std::size_t sessions_max_;
   const rate_limit handshakes_;

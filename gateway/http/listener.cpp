@@ -42,7 +42,7 @@ std::size_t connection_capacity(std::size_t connections_max) {
 
 // Removes a socket file that an earlier process has left, because bind() would fail on it.
 void remove_stale_socket(const socket_address& address, const std::string& path) {
-  struct stat file_status {};
+  struct stat file_status{};
   if (::stat(path.c_str(), &file_status) != 0 || !S_ISSOCK(file_status.st_mode)) return;
   const int probe = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (probe < 0) return;
@@ -187,7 +187,7 @@ error_code listener::bind_to(const socket_address& address, std::optional<unsign
     return error;
   }
   if (unix_path_.empty()) return {};
-  struct stat file_status {};
+  struct stat file_status{};
   if (::stat(unix_path_.c_str(), &file_status) != 0) return last_error();
   unix_device_ = file_status.st_dev;
   unix_inode_ = file_status.st_ino;
@@ -198,7 +198,7 @@ error_code listener::bind_to(const socket_address& address, std::optional<unsign
 // Removes the file of a Unix socket, unless another server has replaced it in the meantime.
 void listener::remove_unix_path() {
   const std::string path = std::exchange(unix_path_, {});
-  struct stat file_status {};
+  struct stat file_status{};
   if (path.empty() || ::lstat(path.c_str(), &file_status) != 0) return;
   if (file_status.st_dev == unix_device_ && file_status.st_ino == unix_inode_)
     ::unlink(path.c_str());

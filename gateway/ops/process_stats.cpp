@@ -28,7 +28,7 @@ double boot_time() {
 
 // Newer kernels give the count as the size of the folder. On older kernels the entries are counted.
 std::uint64_t count_open_fds() {
-  struct stat status {};
+  struct stat status{};
   if (::stat("/proc/self/fd", &status) == 0 && status.st_size > 0) {
     return static_cast<std::uint64_t>(status.st_size);
   }

@@ -65,7 +65,7 @@ result<unique_fd> open_place(const file_place& place) {
 // Opens a file or a folder's index page, and reads its metadata. It blocks, so it runs in the pool.
 opened_file opened_now(const file_place& place) {
   opened_file file;
-  struct stat file_status {};
+  struct stat file_status{};
   auto fd = open_place(place);
   file.is_index = place.takes_index && fd && ::fstat(fd->get(), &file_status) == 0 &&
                   S_ISDIR(file_status.st_mode);

@@ -69,8 +69,7 @@ void client_assignment::start_reports() {
   if (settings_.public_url.empty() || std::exchange(has_started_, true)) return;
   report_load();
   constexpr auto interval = node_loads::report_interval;
-  (void)delayed_.add(
-      table_.lanes(), interval, [this] { report_load(); }, interval);
+  (void)delayed_.add(table_.lanes(), interval, [this] { report_load(); }, interval);
 }
 
 // Only this node and linked, living members are candidates. The view lists this node first and the

@@ -26,8 +26,8 @@ std::atomic<bool> has_signal{false};
 struct handlers_before {
   std::mutex mutex;
   std::size_t users = 0;
-  struct sigaction term {};
-  struct sigaction interrupt {};
+  struct sigaction term{};
+  struct sigaction interrupt{};
 };
 
 handlers_before& saved_handlers() {
@@ -57,7 +57,7 @@ void on_signal(int signal_number) {
 }
 
 void install(handlers_before& previous) {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_signal;
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);

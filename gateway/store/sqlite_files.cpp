@@ -16,7 +16,7 @@ namespace {
 // The call asks for no timestamps. Since Linux 6.13, reading them makes the next write update the
 // inode.
 file_id id_of_file(const std::string& path) {
-  struct statx status {};
+  struct statx status{};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &status) != 0) return std::nullopt;
   return std::pair(makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino);
 }
@@ -37,7 +37,7 @@ sqlite_paths::sqlite_paths(std::string path) : database_(std::move(path)) {
 
 bool sqlite_paths::has_only_log() const {
   const auto has_content = [](const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     return ::stat(path.c_str(), &status) == 0 && status.st_size != 0;
   };
   return has_content(log_) && id_of_file(database_) && !has_content(database_);
@@ -56,7 +56,7 @@ std::vector<std::string> sqlite_paths::warnings() const {
   constexpr std::array<std::uint32_t, 5> network_types{0x6969, 0xFF534D42, 0xFE534D42, 0xC36400,
                                                        0x1021997};
   std::vector<std::string> texts;
-  struct statx status {};
+  struct statx status{};
   (void)::statx(AT_FDCWD, database_.c_str(), 0, STATX_NLINK, &status);
   if ((status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
     texts.push_back(
@@ -66,7 +66,7 @@ std::vector<std::string> sqlite_paths::warnings() const {
     texts.push_back(
         database_ +
         " has several hard links, and using two of them corrupts it; remove the others");
-  struct statfs volume {};
+  struct statfs volume{};
   (void)::statfs(database_.c_str(), &volume);
   if (std::ranges::contains(network_types, static_cast<std::uint32_t>(volume.f_type)))
     texts.push_back(database_ +

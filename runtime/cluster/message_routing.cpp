@@ -132,8 +132,7 @@ bool is_bookkeeping(const message& content) {
 std::optional<request_refusal> refusal_of(const message& content, std::string_view reason) {
   return std::visit(
       [&](const auto& body) -> std::optional<request_refusal> {
-        if constexpr (
-            requires { body.request; } && !requires { body.reason; }) {
+        if constexpr (requires { body.request; } && !requires { body.reason; }) {
           return request_refusal{body.request, std::string(reason)};
         } else {
           return std::nullopt;

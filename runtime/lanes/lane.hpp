@@ -50,8 +50,8 @@ struct lane_options;
 
 /// What `lane::post` accepts: a function that is called as f() or f(lane&).
 template <class F>
-concept lane_function = (std::invocable<std::decay_t<F>&> ||
-                         std::invocable<std::decay_t<F>&, lane&>);
+concept lane_function =
+    (std::invocable<std::decay_t<F>&> || std::invocable<std::decay_t<F>&, lane&>);
 
 class lane : public std::enable_shared_from_this<lane> {
  public:

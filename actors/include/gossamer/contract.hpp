@@ -82,13 +82,11 @@ struct is_duration : std::false_type {};
 template <class Rep, class Period>
 struct is_duration<std::chrono::duration<Rep, Period>> : std::true_type {};
 template <class T>
-concept is_list = requires {
-  typename T::value_type;
-}
-&&!socketio::text_map<T> && (socketio::value_list<T> || requires(T container) {
-  std::tuple_size<T>::value;
-  container.begin();
-});
+concept is_list = requires { typename T::value_type; } && !socketio::text_map<T> &&
+                  (socketio::value_list<T> || requires(T container) {
+                    std::tuple_size<T>::value;
+                    container.begin();
+                  });
 
 template <class T>
 json_shape struct_or_enum(named_shapes& registry) {

@@ -73,22 +73,19 @@ struct same_in_json
                          (json_number<Given> && json_number<Wanted> &&
                           (std::is_integral_v<Given> || std::is_floating_point_v<Wanted>))> {};
 template <class Given, class Wanted>
-requires(
-    !std::is_same_v<Given, std::optional<Wanted>>) struct same_in_json<Given, std::optional<Wanted>>
+  requires(!std::is_same_v<Given, std::optional<Wanted>>)
+struct same_in_json<Given, std::optional<Wanted>>
     : std::bool_constant<std::is_null_pointer_v<Given> || std::is_same_v<Given, std::nullopt_t> ||
-                         same_in_json<Given, Wanted>::value> {
-};
+                         same_in_json<Given, Wanted>::value> {};
 template <class Given, class... Wanted>
 struct same_in_json<Given, std::variant<Wanted...>>
     : std::disjunction<std::is_same<Given, std::variant<Wanted...>>,
                        same_in_json<Given, Wanted>...> {};
 template <class... Given, class... Wanted>
-requires(
-    sizeof...(Given) == sizeof...(Wanted) &&
-    !std::is_same_v<values<Given...>, values<Wanted...>>) struct same_in_json<values<Given...>,
-                                                                              values<Wanted...>>
-    : std::bool_constant<(same_in_json<Given, Wanted>::value && ...)> {
-};
+  requires(sizeof...(Given) == sizeof...(Wanted) &&
+           !std::is_same_v<values<Given...>, values<Wanted...>>)
+struct same_in_json<values<Given...>, values<Wanted...>>
+    : std::bool_constant<(same_in_json<Given, Wanted>::value && ...)> {};
 
 /// True if an ack with these values is an Answer.
 template <class Answer, class... Given>
@@ -114,9 +111,7 @@ constexpr void check_values(const typed_event<Answer, Arguments...>&) {
 }
 
 template <class F>
-concept one_function = requires {
-  &F::operator();
-};
+concept one_function = requires { &F::operator(); };
 
 /// A list of types. Unlike a std::tuple, it costs almost no compile time.
 template <class...>

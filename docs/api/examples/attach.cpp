@@ -92,9 +92,7 @@ TEST_F(ApiAttach, SharedState) {
   }
   stop();
   EXPECT_EQ(shared.with([](const hall& state) { return state.visitors; }), 0);
-  EXPECT_THAT(shared.with([](const hall& state) {
-    return strings{state.log[0], state.log[1]};
-  }),
+  EXPECT_THAT(shared.with([](const hall& state) { return strings{state.log[0], state.log[1]}; }),
               ElementsAre("leaves", "client namespace disconnect"));
 }
 

@@ -129,7 +129,9 @@ TEST(ApiOptions, Lanes) {
   const brief_end quick_stop(io);
   std::set<std::thread::id> threads;
   io.on_connection([&](gossamer::socket) { threads.insert(std::this_thread::get_id()); });
-  { const client ada(io), bob(io), carol(io); }
+  {
+    const client ada(io), bob(io), carol(io);
+  }
   (void)io.stop();
   EXPECT_EQ(threads.size(), 1U);
 }
@@ -292,7 +294,7 @@ TEST(ApiOptions, ListenOptions) {
   // end
   EXPECT_TRUE(first);
   EXPECT_EQ(::access((file + "2").c_str(), F_OK), 0);
-  struct stat info {};
+  struct stat info{};
   ASSERT_EQ(::stat(file.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777U, 0660U);
 }

@@ -66,7 +66,7 @@ std::vector<plot> plots_of(const std::vector<sample>& points, const std::string&
     }
     return series;
   };
-  const auto latency = [](double sample::*field) {
+  const auto latency = [](double sample::* field) {
     return [field](const sample& point) {
       return point.*field > 0 ? std::optional(point.*field) : std::nullopt;
     };

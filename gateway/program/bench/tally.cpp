@@ -6,8 +6,7 @@ namespace gossamer::bench {
 
 void tally::fail(std::string_view cause, std::uint64_t count) {
   std::string text(cause.substr(0, 200));
-  std::ranges::replace_if(
-      text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
   const bool fits = causes.size() < causes_max || causes.contains(text);
   causes[fits ? text : "other causes"] += count;
   errors += count;

@@ -51,8 +51,7 @@ CLI::Option* add_table_flag(CLI::App& app, const option& entry) {
   const auto help = fmt::format("{} ({}; default: {})", entry.help, allowed_text(entry),
                                 config::toml_text(entry.value));
   if (std::holds_alternative<bool*>(entry.value)) return app.add_flag(names, help);
-  auto* const flag = app.add_option(
-      names, [](const auto&) { return true; }, help);
+  auto* const flag = app.add_option(names, [](const auto&) { return true; }, help);
   flag->type_name(takes_unit(entry) ? "NUMBER[UNIT]" : number_in(entry.value) ? "NUMBER" : "TEXT");
   if (std::holds_alternative<std::vector<std::string>*>(entry.value)) {
     flag->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

@@ -123,7 +123,7 @@ fs::path folder_with_marks(const fs::path& root, const std::vector<std::string>&
 
 // The lists are moved, so that a later application on this port does not get them too.
 void move_lists(const fs::path& source, const fs::path& target) {
-  struct stat status {};
+  struct stat status{};
   if (::lstat(source.c_str(), &status) != 0 || status.st_uid != ::geteuid()) return;
   for (const char* const name : {"revocations", "room-revocations"}) {
     if (!fs::exists(source / name) || fs::exists(target / name)) continue;

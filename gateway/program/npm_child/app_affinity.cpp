@@ -298,7 +298,7 @@ void app_affinity::trace_change(std::string_view key, std::string_view change) c
 
 void app_affinity::execute(const from_app::key_report& message) {
   struct event_form {
-    std::atomic<std::uint64_t> ops::affinity_counts::*counter;
+    std::atomic<std::uint64_t> ops::affinity_counts::* counter;
     const char* kind;
     const char* field;
     const char* value;  // If it is null, the field has the name of the holder.

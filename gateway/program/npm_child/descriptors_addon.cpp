@@ -125,7 +125,7 @@ int reap_child(const arguments& input) {
 /// Node handles a signal in its event loop, which may be stuck. A timer therefore repeats the
 /// signal, and the repeated signal ends the process.
 struct signal_guard {
-  struct sigaction node_action {};
+  struct sigaction node_action{};
   int timer = 0;
   bool has_timer = false;
   int seconds = 0;
@@ -173,7 +173,7 @@ int guard_signal(const arguments& input) {
   const int signal = input.integer(0);
   if (signal <= 0 || signal >= std::ssize(guards)) return -EINVAL;
   signal_guard& guard = guards[static_cast<std::size_t>(signal)];
-  struct sigaction action {};
+  struct sigaction action{};
   if (::sigaction(signal, nullptr, &action) != 0) return -errno;
   const bool is_guarded = action.sa_sigaction == on_guarded_signal;
   if (input.integer(1) <= 0) {

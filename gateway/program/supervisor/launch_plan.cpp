@@ -128,7 +128,7 @@ reservations::reservations(const std::string& folder)
 // when the process ends.
 bool reservations::take(std::uint16_t number, const std::string& host) const {
   const std::size_t range = host == "127.0.0.1" ? 0 : std::hash<std::string>()(host) % INT32_MAX;
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
   lock.l_start = static_cast<off_t>(range << 16U | number);
@@ -163,7 +163,7 @@ config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host, 
 }
 
 std::optional<problem> check_secret_file(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) {
     return problem{fmt::format("secret file {}: {}", path, std::strerror(errno))};
   }

@@ -14,7 +14,8 @@ TEST(GapReporter, MergesEqualGapsAndFollowsEveryLossWithAReport) {
   milliseconds now{0};
   std::vector<std::tuple<milliseconds, std::string, cluster::lane_set>> told;
   const auto reporter = std::make_shared<gap_reporter>(
-      logger(), [&](milliseconds delay, auto what) { timers.emplace(now + delay, std::move(what)); },
+      logger(),
+      [&](milliseconds delay, auto what) { timers.emplace(now + delay, std::move(what)); },
       [&](const gap& what, cluster::lane_set lanes) { told.emplace_back(now, what.node, lanes); });
   const auto run_until = [&](milliseconds end) {
     while (!timers.empty() && timers.begin()->first <= end) {

@@ -138,8 +138,7 @@ class core_network {
   [[nodiscard]] host& node(int number) { return *hosts_.at(number); }
 
   /// Returns whether the condition came true within that time.
-  bool pass(
-      duration time, const std::function<bool()>& until = [] { return false; }) {
+  bool pass(duration time, const std::function<bool()>& until = [] { return false; }) {
     for (const time_point end = now + time; now < end && !until();) {
       now += milliseconds(10);
       for (const auto& [number, one] : hosts_) {

@@ -73,8 +73,7 @@ TEST_F(HttpArguments, LimitsABodyByItsApplicationAndRoute) {
   application small({.body_bytes_max = 4});
   router inner;
   inner.post("/a", [] {});
-  inner.add(
-      method::post, "/wide", [](const auto&, auto&, auto next) { next(); }, 8);
+  inner.add(method::post, "/wide", [](const auto&, auto&, auto next) { next(); }, 8);
   inner.post("/wide", [] {});
   small.use(inner);
   app.use("/small", small);

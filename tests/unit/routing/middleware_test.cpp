@@ -24,8 +24,7 @@ route_function appending(std::string letter) {
 }
 
 TEST_F(HttpMiddleware, RunsCodeAfterNextFromTheInsideOut) {
-  app.use(
-      appending("a"), [](const auto&, auto&, auto next) { return next(); }, appending("b"));
+  app.use(appending("a"), [](const auto&, auto&, auto next) { return next(); }, appending("b"));
   app.get("/now", [] { return "0"; });
   app.get("/later", [this](const auto&, auto& response) -> task<> {
     co_await io.blocking([] {});

@@ -59,8 +59,7 @@ TEST(Router, AsksTheLongestMountIfNoRouteFits) {
 
 TEST(Router, GivesARouteItsOwnBodyLimit) {
   router routes;
-  routes.add(
-      method::post, "/up", [](const auto&, auto&) {}, 7);
+  routes.add(method::post, "/up", [](const auto&, auto&) {}, 7);
   EXPECT_EQ(routes.choose(head_of(method::post, "/up")).body_bytes_max, 7U);
   EXPECT_EQ(routes.choose(head_of(method::head, "/up")).body_bytes_max, 64U << 10U);
 }

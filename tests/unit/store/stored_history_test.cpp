@@ -193,8 +193,7 @@ TEST_F(StoredHistory, AStormOfReadersSharesFewQueries) {
             .carry = [](auto&&...) {}};
   test_node node(all, 1);
   for (int i = 0; i < 100; ++i)
-    node.calls.call(
-        publish_request(std::to_string(i)), [](const reply&) {}, all.now);
+    node.calls.call(publish_request(std::to_string(i)), [](const reply&) {}, all.now);
   std::vector<noting_reader> readers(5000);
   for (std::size_t i = 0; i < readers.size() + 200; ++i) {
     if (i < readers.size()) {
@@ -254,8 +253,7 @@ class open_calls : public testing::Test {
  protected:
   void TearDown() override { calls.audit(); }
   void call(request what) {
-    calls.call(
-        std::move(what), [this](const reply& got) { answers.push_back(got.status); }, now);
+    calls.call(std::move(what), [this](const reply& got) { answers.push_back(got.status); }, now);
   }
   const time_point now{std::chrono::hours(1)};
   stored_calls calls{{}, 100, 1};

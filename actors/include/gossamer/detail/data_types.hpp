@@ -66,9 +66,7 @@ constexpr bool survives_json() {
                        !std::is_move_assignable_v<T>) {  // NOLINT(bugprone-branch-clone)
     return false;
   } else if constexpr (socketio::described_enum<T>) {
-    return requires {
-      json_codec<T>::uses_description;
-    };
+    return requires { json_codec<T>::uses_description; };
   } else if constexpr (socketio::described_struct<T>) {
     if constexpr (std::is_aggregate_v<T> && requires { json_codec<T>::uses_description; }) {
       return members_survive_json<T, Outer...>(socketio::members_of<T>());

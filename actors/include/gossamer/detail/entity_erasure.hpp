@@ -224,7 +224,7 @@ template <class Handler, class State, class... Arguments>
 concept entity_function = requires(const Handler& handler) {
   requires std::is_lvalue_reference_v<decltype(first_parameter(handler))>;
   requires std::is_invocable_v<const Handler&, State&, Arguments...> ||
-      std::is_invocable_v<const Handler&, State&, entity&, Arguments...>;
+               std::is_invocable_v<const Handler&, State&, entity&, Arguments...>;
 };
 
 template <class Handler>
@@ -232,8 +232,8 @@ concept awaiting_handler = is_task<typename signature<Handler>::result>::value;
 
 template <class Handler, class Answer>
 concept returns = std::is_convertible_v<typename signature<Handler>::result, Answer> ||
-    (awaiting_handler<Handler>&&
-         std::is_convertible_v<typename signature<Handler>::result::value_type, Answer>);
+                  (awaiting_handler<Handler> &&
+                   std::is_convertible_v<typename signature<Handler>::result::value_type, Answer>);
 
 template <class State, class Answer, class... Arguments, class Handler>
 [[nodiscard]] entity_handler make_entity_handler(Handler handler) {

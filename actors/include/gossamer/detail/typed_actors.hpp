@@ -80,11 +80,11 @@ struct actor_factory {
 /// True if CAF may match the value at run time. It takes integers of one size and sign as one type,
 /// and compares a plain `caf::atom_value` by its value.
 template <class Wanted, class Given>
-inline constexpr bool value_fits = std::is_same_v<Wanted, Given> ||
-                                   (caf::type_nr<Wanted>::value != 0 &&
-                                    caf::type_nr<Wanted>::value == caf::type_nr<Given>::value &&
-                                    !(caf::is_atom_constant<Wanted>::value &&
-                                      caf::is_atom_constant<Given>::value));
+inline constexpr bool value_fits =
+    std::is_same_v<Wanted, Given> ||
+    (caf::type_nr<Wanted>::value != 0 &&
+     caf::type_nr<Wanted>::value == caf::type_nr<Given>::value &&
+     !(caf::is_atom_constant<Wanted>::value && caf::is_atom_constant<Given>::value));
 
 template <class... Given, class... Wanted, class Output>
 constexpr bool fits(std::type_identity<caf::typed_mpi<caf::detail::type_list<Wanted...>, Output>>) {

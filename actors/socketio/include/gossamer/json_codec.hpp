@@ -66,9 +66,8 @@ struct is_optional<std::optional<T>> : std::true_type {};
 bool missing(json_reader& reader, std::string_view expected_type);
 
 template <class T>
-concept function_like = std::is_function_v<std::remove_pointer_t<T>> || requires {
-  &T::operator();
-};
+concept function_like =
+    std::is_function_v<std::remove_pointer_t<T>> || requires { &T::operator(); };
 
 /// The base of codecs that can only write, such as those of views. Reading does not compile,
 /// because a view would outlive the text that it shows.

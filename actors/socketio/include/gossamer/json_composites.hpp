@@ -24,18 +24,16 @@ namespace socketio {
 /// Matches std::map, std::unordered_map and similar types, with strings as keys.
 template <class T>
 concept text_map = std::same_as<typename T::key_type, std::string> &&
-    requires(T& container, typename T::mapped_type value) {
-  container.insert_or_assign(std::string(), std::move(value));
-};
+                   requires(T& container, typename T::mapped_type value) {
+                     container.insert_or_assign(std::string(), std::move(value));
+                   };
 
 template <class T>
-concept any_map = requires {
-  typename T::mapped_type;
-};
+concept any_map = requires { typename T::mapped_type; };
 
 /// Matches std::vector, deque, list, set, unordered_set and similar types.
 template <class T>
-concept value_list = !any_map<T> && requires(T & container, typename T::value_type item) {
+concept value_list = !any_map<T> && requires(T& container, typename T::value_type item) {
   container.clear();
   container.insert(container.end(), std::move(item));
 };

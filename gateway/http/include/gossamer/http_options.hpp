@@ -106,9 +106,7 @@ struct cookie_options {
 };
 
 template <class T>
-concept is_complete = requires {
-  sizeof(T);
-};
+concept is_complete = requires { sizeof(T); };
 
 /// A function that sees each request before the Engine.IO server does. It has one of these forms:
 ///

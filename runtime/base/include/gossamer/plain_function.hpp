@@ -15,9 +15,7 @@ namespace gossamer {
 
 /// True if a function that takes Args and returns R can be a coroutine.
 template <class R, class... Args>
-concept coroutine_result = requires {
-  typename std::coroutine_traits<R, Args...>::promise_type;
-};
+concept coroutine_result = requires { typename std::coroutine_traits<R, Args...>::promise_type; };
 
 template <class Signature>
 class plain_function;
@@ -30,10 +28,9 @@ class plain_function<R(Args...)> {
   plain_function() = default;
   plain_function(std::nullptr_t) {}  // NOLINT(google-explicit-constructor)
   template <class F>
-  requires(!std::is_same_v<F, plain_function> &&
-           std::is_constructible_v<function, F>)  // NOLINTNEXTLINE(google-explicit-constructor)
-      plain_function(F callable)
-      : function_(std::move(callable)) {
+    requires(!std::is_same_v<F, plain_function> &&
+             std::is_constructible_v<function, F>)  // NOLINTNEXTLINE(google-explicit-constructor)
+  plain_function(F callable) : function_(std::move(callable)) {
     static_assert(!coroutine_result<std::invoke_result_t<F&, Args...>, Args...>,
                   "gossamer: this function cannot be a coroutine, because it would never run: "
                   "start one inside it with server.after(0ms, ...)");

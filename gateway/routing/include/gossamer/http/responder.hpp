@@ -111,8 +111,9 @@ class responder {
   void json(std::string_view text);
   /// Sends a value as JSON.
   template <class T>
-  requires(!std::is_convertible_v<const T&, std::string_view> &&
-           !std::is_convertible_v<T&, std::string_view>) void json(const T& value) {
+    requires(!std::is_convertible_v<const T&, std::string_view> &&
+             !std::is_convertible_v<T&, std::string_view>)
+  void json(const T& value) {
     json(to_json(value));
   }
   template <std::size_t Count>
