@@ -179,8 +179,7 @@ task<http::reply<names>> run_commands(context& app, route op, std::span<const co
            !bars.must_precede(*unsent))
       error = execute(app, *unsent++, bars);
     const std::span others(rest.begin(), unsent);
-    auto barring = bars.finish();
-    const std::optional<failure> bar_error = co_await barring;
+    const std::optional<failure> bar_error = co_await bars.finish();
     if (bar_error) co_return error_of_bar(*bar_error);
     if (error) co_return unavailable("it may be partly delivered: " + error.message());
     rest = rest.subspan(others.size());
@@ -211,8 +210,7 @@ task<> require_cluster(context& app) {
   constexpr std::chrono::milliseconds poll_interval{20};
   const time_point until = clock::now() + std::chrono::milliseconds(500);
   while (app.io.cluster().status().is_joining) {
-    auto pausing = app.io.sleep(poll_interval);
-    co_await pausing;
+    co_await app.io.sleep(poll_interval);
     if (clock::now() >= until)
       throw unavailable("this node is still joining, and has done nothing");
   }
@@ -230,15 +228,15 @@ std::optional<std::string> idempotency_key_of(const http::routed_request& reques
 }
 
 /// Returns true if the request may run, and false if it repeats one that has run. Throws otherwise.
-bool is_granted(const result<idempotency_keys::claimed_key>& claimed) {
+bool is_granted(const result<claim_result>& claimed) {
   if (!claimed) throw unavailable("the node that remembers this Idempotency-Key does not answer");
-  if (claimed->result == claim_result::key_reused) {
+  if (*claimed == claim_result::key_reused) {
     throw http::error(422, "key_reused", "this Idempotency-Key belongs to another request");
   }
-  if (claimed->result == claim_result::in_progress) {
+  if (*claimed == claim_result::in_progress) {
     throw http::error(409, "in_progress", "a request with this Idempotency-Key is running");
   }
-  return claimed->result == claim_result::granted;
+  return *claimed == claim_result::granted;
 }
 
 /// Returns the warnings of the first events that the newest clients refuse, or an empty text.
@@ -328,7 +326,7 @@ class api {
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
         unconfirmed = co_await run_commands(*app_, op, commands, publishes, bars);
-        co_await repeats_.settle(id, *claimed, unconfirmed.has_value());
+        co_await repeats_.settle(id, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
         unconfirmed = co_await find_positions(commands, publishes);
@@ -403,10 +401,7 @@ void run_as_api_command(context& app, const admin_command& request) {
   const auto bars = std::make_shared<bar_changes>(app);
   const error_code error = commands ? execute(app, commands->front(), *bars) : error_code();
   // The Admin UI takes no answer, so only the access log tells of a bar that does not fit.
-  (void)app.io.after(milliseconds(0), [bars]() -> task<> {
-    auto barring = bars->finish();
-    (void)co_await barring;
-  });
+  (void)app.io.after(milliseconds(0), [bars]() -> task<> { (void)co_await bars->finish(); });
   app.metrics.count_api(row_of(op).name, !commands ? 400 : error ? 503 : 200);
   if (!commands || error)
     throw std::runtime_error(error ? error.message() : commands.error().message);
