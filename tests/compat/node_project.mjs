@@ -61,6 +61,7 @@ export class Project {
     const { version } = JSON.parse(fs.readFileSync(`${this.folder}/node_modules/socket.io-gossamer/package.json`, 'utf8'));
     fs.mkdirSync(`${folder}/bin`, { recursive: true });
     fs.writeFileSync(`${folder}/package.json`, JSON.stringify({ name, version }));
+    fs.writeFileSync(`${folder}/index.js`, '');
     for (const file of releasedPackages.program.files) {
       const target = path.join(fs.realpathSync(program), '..', path.basename(file));
       assert.ok(fs.existsSync(target), `the program's package needs ${target}`);
