@@ -61,7 +61,8 @@ export const accessPlans = {
       await trial.start(...three);
     });
     await assertRevoked(trial);
-    assert.notEqual(leaver.session, session, 'the user has not presented the old token again');
+    await waitFor(() => leaver.session !== session, 'a new session of the user with the old token');
+    await trial.round(() => trial.workload.connected());
   },
 
   /** While a user's hook is pending, another node accepts an event for that user. */
