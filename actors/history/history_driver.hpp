@@ -57,6 +57,9 @@ class history_driver : public node::service_driver,
   void on_joined_away(typed_data& session_data, std::string_view room) override {
     current_readers().on_joined_away(session_data, room);
   }
+  void on_recovering(typed_data& session_data) override {
+    current_readers().on_recovering(session_data);
+  }
 
  protected:
   /// Ends the service's name if the history uses a store. No namespace has a comma in its name.

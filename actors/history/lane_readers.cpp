@@ -219,6 +219,11 @@ void lane_readers::on_joined_away(typed_data& session_data, std::string_view roo
     readers_in(session_data).rooms[std::string(room)] = {.from_time = wall_microseconds()};
 }
 
+// A join may come while middleware decides about the socket.
+void lane_readers::on_recovering(typed_data& session_data) {
+  (void)readers_in(session_data);
+}
+
 void lane_readers::replay(const socket_core& socket, std::string_view room,
                           const reader_state& start, page_handler done) {
   constexpr std::size_t replays_max = 64;

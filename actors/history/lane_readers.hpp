@@ -79,6 +79,7 @@ class lane_readers final : public member_observer,
   void on_left(socket_core& socket, std::string_view room) override;
   void on_closed(socket_core& socket) override;
   void on_joined_away(typed_data& session_data, std::string_view room) override;
+  void on_recovering(typed_data& session_data) override;
 
  private:
   using table = room_history::reader_set;

@@ -537,14 +537,16 @@ void recovery::give_up(lane_index current_lane, const session_id& pid) {
 }
 
 void recovery::prepare(socket_core& socket, const session_id& pid) {
-  const auto* session = part(socket.home_lane).away.find(pid);
+  auto* const session = part(socket.home_lane).away.find(pid);
   if (session == nullptr) return;
-  const auto& state = away_state::of(*session);
+  auto& state = away_state::of(*session);
   socket.id = session->id;
   socket.recovered = true;
   // The session's user is charged here, because the middleware that named the user may be skipped.
   if (is_user(session->tail.account)) socket.session->charge_to(session->tail.account);
   part(socket.home_lane).slot_of(socket).pid = pid;
+  if (member_observer* const observer = state.nsp.observer)
+    observer->on_recovering(state.data.typed);
   if (state.data.untyped.empty() && state.data.typed.empty()) return;
   socket.extra().data = state.data.untyped;
   socket.extra().typed_data = state.data.typed;

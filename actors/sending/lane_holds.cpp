@@ -6,7 +6,9 @@
 #include "runtime/base/time.hpp"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -20,8 +22,8 @@ std::size_t bytes_of(const std::vector<std::string>& names) {
   return sum;
 }
 
-/// The selection of a broadcast or a join, which the holds of a lane share. It has names, because
-/// it is applied to the rooms that a socket has in the end, and those need not exist yet.
+/// The selection of a broadcast or a command, which the holds of a lane share. It has names,
+/// because it is applied to the rooms that a socket has in the end, and those need not exist yet.
 struct held_selection {
   std::vector<std::string> to;  // The selected rooms that have holds. Empty selects all sockets.
   std::vector<std::string> except;
@@ -37,8 +39,10 @@ struct held_broadcast : held_selection {
   socketio::frame_set frames;
 };
 
-struct held_join : held_selection {
-  std::vector<std::string> rooms;
+/// A join, or a removal that follows one.
+struct held_command : held_selection {
+  bool is_join = false;
+  std::optional<std::vector<std::string>> rooms;  // A disconnect or a close has none.
 };
 
 struct socket_hold {
@@ -46,16 +50,22 @@ struct socket_hold {
   byte_reserver reserve;
   std::vector<rooms::room_ptr> rooms{};  // A null pointer stands for the whole namespace.
   std::vector<std::shared_ptr<const held_broadcast>> events{};
-  std::vector<std::shared_ptr<const held_join>> joins{};
+  std::vector<std::shared_ptr<const held_command>> commands{};
+  std::map<std::string, std::uint64_t, std::less<>> joined_us{};  // Only joins cover these rooms.
   std::size_t size_bytes = 0;
   std::uint64_t began_us = wall_microseconds();
   bool has_overflowed = false;
+  bool has_lost_commands = false;  // No restart makes such a hold whole again.
 
-  void forget_events(bool is_overflow) {
+  void forget_events() {
     events = decltype(events)();
-    joins = decltype(joins)();
     size_bytes = 0;
-    has_overflowed = is_overflow;
+    has_overflowed = has_lost_commands;
+  }
+  void overflow() {
+    has_lost_commands |= !std::exchange(commands, {}).empty();
+    forget_events();
+    has_overflowed = true;
   }
 };
 
@@ -129,7 +139,7 @@ struct selected_holds {
   held_selection selection;
 };
 
-/// Finds the whole holds that a job may select, except those whose sockets have `mark`.
+/// Finds the holds that a job may select, except those whose sockets have `mark`.
 selected_holds holds_of(const selection_job& job, lane_index current_lane, std::uint64_t mark) {
   if (!job.except_names || job.skips_sockets) return {};
   const auto& by_room = job.nsp.shard(current_lane).holds->by_room;
@@ -139,7 +149,7 @@ selected_holds holds_of(const selection_job& job, lane_index current_lane, std::
     if (found == by_room.end()) return;
     if (room != nullptr) selected.selection.to.emplace_back(room->name());
     for (socket_hold* const hold : found->second) {
-      if (std::exchange(hold->socket.fan_out_mark, mark) != mark && !hold->has_overflowed &&
+      if (std::exchange(hold->socket.fan_out_mark, mark) != mark &&
           !is_stored_by_recovery(hold->socket, job))
         selected.holds.push_back(hold);
     }
@@ -150,7 +160,7 @@ selected_holds holds_of(const selection_job& job, lane_index current_lane, std::
   return selected;
 }
 
-/// Appends a broadcast or a join to that list of each hold, which overflows if it does not fit.
+/// Appends a broadcast or a command to that list of each hold, which overflows if it does not fit.
 template <class Item>
 void keep_item(const std::vector<socket_hold*>& holds,
                std::vector<std::shared_ptr<const Item>> socket_hold::* list, Item content,
@@ -163,8 +173,8 @@ void keep_item(const std::vector<socket_hold*>& holds,
     (hold->*list).push_back(item);
     hold->size_bytes += size_bytes;
     if (item->reservation == nullptr || hold->size_bytes > held_bytes_max ||
-        hold->events.size() + hold->joins.size() > held_events_max)
-      hold->forget_events(/*is_overflow=*/true);
+        hold->events.size() + hold->commands.size() > held_events_max)
+      hold->overflow();
   }
 }
 
@@ -198,6 +208,7 @@ void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark) {
   if (job.flags.is_volatile) return;
   auto [holds, selection] = holds_of(job, current_lane, mark);
+  std::erase_if(holds, [](const socket_hold* hold) { return hold->has_overflowed; });
   if (holds.empty()) return;
   keep_item(holds, &socket_hold::events, held_broadcast{std::move(selection), frames},
             frames.size_bytes());
@@ -210,30 +221,53 @@ void hold_join(const selection_job& job, lane_index current_lane,
   // The join itself reaches a connected socket, and a recovering one through its session.
   std::erase_if(holds, [late_since](const socket_hold* hold) {
     return hold->socket.state != socket_state::connecting || hold->socket.recovered ||
-           (late_since && hold->socket.created_at > *late_since);
+           hold->has_lost_commands || (late_since && hold->socket.created_at > *late_since);
   });
   if (holds.empty()) return;
-  if (late_since) {
-    // A removal may have followed the join, so only a new decision is safe.
-    for (socket_hold* const hold : holds) hold->forget_events(/*is_overflow=*/true);
-    return;
+  keep_item(holds, &socket_hold::commands, held_command{std::move(selection), true, names},
+            bytes_of(names));
+  const std::uint64_t now_us = wall_microseconds();
+  for (socket_hold* const hold : holds) {
+    // A removal may have overtaken a late join, so only a new connection is safe.
+    if (late_since) hold->overflow();
+    if (hold->has_lost_commands) continue;
+    const std::size_t covered_count = hold->rooms.size();
+    cover_new_rooms(*hold, names);
+    for (const auto& room : hold->rooms | std::views::drop(covered_count))
+      hold->joined_us.emplace(room->name(), now_us);
   }
-  for (socket_hold* const hold : holds) cover_new_rooms(*hold, names);
-  keep_item(holds, &socket_hold::joins, held_join{std::move(selection), names}, bytes_of(names));
+}
+
+void hold_removal(const nsp_core& nsp, lane_index current_lane, const socket_removal& removal) {
+  const auto& all_holds = nsp.shard(current_lane).holds;
+  if (all_holds == nullptr) return;
+  std::vector<socket_hold*> holds;
+  for (socket_hold& hold : all_holds->by_socket | std::views::values) {
+    if (!hold.commands.empty()) holds.push_back(&hold);
+  }
+  if (holds.empty()) return;
+  keep_item(holds, &socket_hold::commands,
+            held_command{{removal.to, removal.except}, false, removal.rooms},
+            removal.rooms ? bytes_of(*removal.rooms) : 0);
 }
 
 std::vector<std::string> take_held_joins(const socket_core& socket) {
   socket_hold* const hold = hold_of(&socket);
-  if (hold == nullptr || hold->joins.empty()) return {};
+  if (hold == nullptr || hold->commands.empty()) return {};
   auto socket_rooms = room_set_of(socket);
-  std::vector<std::string> new_rooms;
-  for (const auto& command : std::exchange(hold->joins, {})) {
+  std::set<std::string> new_rooms;
+  for (const auto& command : std::exchange(hold->commands, {})) {
     if (!command->selects(socket_rooms)) continue;
-    for (const auto& name : command->rooms) {
-      if (socket_rooms.insert(name).second) new_rooms.push_back(name);
+    const auto names = command->rooms ? *command->rooms : std::vector(std::from_range, new_rooms);
+    for (const auto& name : names) {
+      if (command->is_join) {
+        if (socket_rooms.insert(name).second) new_rooms.insert(name);
+      } else if (new_rooms.erase(name) != 0) {
+        socket_rooms.erase(name);
+      }
     }
   }
-  return new_rooms;
+  return {new_rooms.begin(), new_rooms.end()};
 }
 
 std::vector<socketio::frame_set> take_held_events(const socket_core& socket) {
@@ -273,7 +307,8 @@ std::optional<std::uint64_t> held_since(const socket_core& socket, std::string_v
     return held && held->name() == room;
   };
   if (hold == nullptr || std::ranges::none_of(hold->rooms, is_named)) return std::nullopt;
-  return hold->began_us;
+  const auto joined = hold->joined_us.find(room);
+  return std::max(hold->began_us, joined == hold->joined_us.end() ? 0 : joined->second);
 }
 
 // -- functions of <gossamer/detail/held_events.hpp>; socket_operations.cpp has the others ---------
@@ -285,16 +320,8 @@ void extend_hold(const socket_ref& socket_handle, const std::vector<std::string>
 void restart_hold(const socket_ref& socket_handle) {
   socket_hold* const hold = hold_of(on_lane(socket_handle));
   if (hold == nullptr) return;
-  hold->forget_events(/*is_overflow=*/false);
+  hold->forget_events();
   hold->began_us = wall_microseconds();
-}
-
-std::vector<std::string> rooms_of_held_joins(const socket_ref& socket_handle) {
-  std::vector<std::string> names;
-  if (const socket_hold* const hold = hold_of(on_lane(socket_handle))) {
-    for (const auto& command : hold->joins) names.append_range(command->rooms);
-  }
-  return names;
 }
 
 hold_state state_of_hold(const socket_ref& socket_handle) {

@@ -28,13 +28,15 @@ void hold_broadcast(const selection_job& job, lane_index current_lane,
 /// time at which a late command was issued.
 void hold_join(const selection_job& job, lane_index current_lane,
                const std::vector<std::string>& names, std::optional<time_point> late_since);
-/// Takes out the held joins, and returns the rooms that they add to the socket's present ones.
+/// Gives a leave, a disconnect or a close to the holds that have a join, which it may undo.
+void hold_removal(const nsp_core& nsp, lane_index current_lane, const socket_removal& removal);
+/// Takes out the held commands, and returns the rooms that they add to the socket's present ones.
 [[nodiscard]] std::vector<std::string> take_held_joins(const socket_core& socket);
 /// Takes out the held events that select the socket in its present rooms, and keeps the others.
 [[nodiscard]] std::vector<socketio::frame_set> take_held_events(const socket_core& socket);
 /// Ends the socket's hold, if it has one, and sends nothing.
 void drop_hold(socket_core& socket);
-/// Returns when the socket's hold has begun, in microseconds since 1970, if it covers this room.
+/// Returns since when the socket's hold covers this room, in microseconds since 1970.
 [[nodiscard]] std::optional<std::uint64_t> held_since(const socket_core& socket,
                                                       std::string_view room);
 

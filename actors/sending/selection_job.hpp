@@ -89,8 +89,10 @@ struct selection_job {
 
   /// Returns `lanes()`, plus the lanes whose only selected sockets may still be connecting.
   [[nodiscard]] std::uint64_t lanes_with_connecting() const {
-    return whole_nsp ? ~std::uint64_t{0} >> (lane_count_max - nsp.server().lanes().size())
-                     : lanes();
+    return whole_nsp ? all_lanes() : lanes();
+  }
+  [[nodiscard]] std::uint64_t all_lanes() const {
+    return ~std::uint64_t{0} >> (lane_count_max - nsp.server().lanes().size());
   }
 
   /// Returns false if the selection certainly has no socket and no hold on this lane.

@@ -134,7 +134,8 @@ error_code remove_access(const nsp_ref& nsp, const recipients& selection,
       (void)nodes->send(std::move(command), cluster::priority::control);
     }
     auto job = std::make_shared<const selection_job>(*nsp.core, selection);
-    const auto lanes = job->lanes_with_connecting();
+    // A hold may have a join for this command to undo, whichever rooms the command selects.
+    const auto lanes = job->except_names ? job->all_lanes() : job->lanes_with_connecting();
     return {std::move(job), lanes};
   };
   return on_receivers(server, revoking, delivery_cost, post_kind::control, choose,
@@ -144,6 +145,7 @@ error_code remove_access(const nsp_ref& nsp, const recipients& selection,
                           revoking->discard(current_lane, job, removal->rooms);
                         if (const auto& announce = job.nsp.server().on_command)
                           announce(job.nsp, removal->to);
+                        hold_removal(job.nsp, current_lane, *removal);
                         const auto sockets = refs_of(job, current_lane);
                         dispatch_removal(job.nsp, current_lane, *removal, sockets);
                         socket_endings endings;

@@ -27,6 +27,9 @@ class member_observer {
   virtual void on_closed(socket_core& socket) = 0;
   /// Reports that a session that is kept for recovery has been put into a room.
   virtual void on_joined_away(typed_data& session_data, std::string_view room) = 0;
+  /// Reports that a connecting socket is about to share the entries of a session's data. It will
+  /// not see an entry that is added later.
+  virtual void on_recovering(typed_data& session_data) = 0;
 
  protected:
   ~member_observer() = default;

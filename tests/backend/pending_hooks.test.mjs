@@ -202,6 +202,31 @@ const cases = {
     }
   },
 
+  async 'joins and leaves during the connect hook count in their order'(stage, { sender, connecting, packetsOf }) {
+    for (const steps of ['join:a join:b leave:b', 'leave:token join:a', 'leave:a join:a', 'join:a leave:a join:a']) {
+      const to = [`user:${steps}`];
+      const [client, hook] = await connecting({ sub: steps, rooms: ['token'] });
+      for (const [route, room] of steps.split(' ').map((step) => step.split(':'))) {
+        await api(sender, route, { to, rooms: [room], ...route === 'leave' && { bar: false } });
+      }
+      hook.answer({});
+      await packetsOf(client);
+      const { sockets: [{ rooms }] } = await api(sender, 'sockets', { to });
+      assert.deepEqual(rooms.filter((room) => room.length === 1), ['a'], steps);
+    }
+  },
+
+  async 'a join during the connect hook gives only the later entries of a history'(stage, { sender, connecting }) {
+    const publish = (text) => api(sender, 'publish', { room: 'log:joined', event: 'entry', args: [text] });
+    const [client, hook] = await connecting({ sub: 'reader' });
+    await publish('before');
+    await api(sender, 'join', { to: ['user:reader'], rooms: ['log:joined'] });
+    await publish('during');
+    hook.answer({});
+    await until(() => argumentsOf(client, 'entry').includes('during'), 'the entry');
+    assert.deepEqual(argumentsOf(client, 'entry'), ['during']);
+  },
+
   async 'a leave during the hook drops what has waited'(stage, { sender, pause, joining, emit, packetsOf }) {
     for (const [reply, expected] of [[refusal, ['ACK']], [{}, ['ACK', 'newer']]]) {
       const [client, hook] = await joining({ sub: 'h' }, 'h:1');
@@ -344,4 +369,21 @@ scene('a client that recovers gets each event once, also those of a new room, an
     assert.deepEqual(await packetsOf(client), ['user and new', 'id and new', 'all', 'CONNECT', 'new']);
     assert.equal(client.recovered, true);
   }
+});
+
+scene('a join during the hook of a recovering client gives it the later entries of a history', async (stage) => {
+  const { sender, pause, connecting, packetsOf } = await prepare(stage, 1, { ...roomKinds, connection_state_recovery: true });
+  const publish = (text) => api(sender, 'publish', { room: 'log:1', event: 'entry', args: [text] });
+  const [client, first] = await connecting({ sub: '1' });
+  first.answer({});
+  await packetsOf(client);
+  await goAway(sender, client);
+  const hook = await pause(() => client.connect());
+  await api(sender, 'join', { to: ['user:1'], rooms: ['log:1'] });
+  await publish('during');
+  hook.answer({});
+  await until(() => client.connected, 'the recovery');
+  await publish('after');
+  await until(() => argumentsOf(client, 'entry').includes('after'), 'the last entry');
+  assert.deepEqual([client.recovered, argumentsOf(client, 'entry')], [true, ['during', 'after']]);
 });

@@ -161,13 +161,12 @@ bool admission_attempt::has_new_bar() const {
 }
 
 // Returns true if a command since the request to the hook takes away what the socket has, or what
-// it gets by this grant or by a waiting join.
+// it gets by this grant.
 bool admission_attempt::has_new_removal(const permissions& granted) const {
   if (!later_removals_ || app_.removals.position() == later_removals_->since) return false;
   names rooms = client_.rooms();
   rooms.push_back(client_.id());
   rooms.append_range(granted_rooms(granted));
-  rooms.append_range(detail::rooms_of_held_joins(client_.ref()));
   return app_.removals.affect(*later_removals_, rooms, granted.join);
 }
 

@@ -38,11 +38,8 @@ enum class hold_state : std::uint8_t { none, whole, overflowed };
                                  const std::vector<std::string>& rooms, byte_reserver reserve);
 /// Adds rooms to the socket's hold, if it has one.
 void extend_hold(const socket_ref& socket_handle, const std::vector<std::string>& rooms);
-/// Lets the hold begin anew, without its events, its joins and an overflow.
+/// Lets the hold begin anew without its events. That ends an overflow, unless a join was lost.
 void restart_hold(const socket_ref& socket_handle);
-/// Returns the rooms that the hold's joins may give the socket. A hold does not see removals, so
-/// the caller restarts it if one has taken such a room.
-[[nodiscard]] std::vector<std::string> rooms_of_held_joins(const socket_ref& socket_handle);
 [[nodiscard]] hold_state state_of_hold(const socket_ref& socket_handle);
 /// Ends the hold, applies its joins, and sends the events that then select the socket, in the order
 /// of their arrival. Call it in the turn in which the socket has connected, joined or been refused,
