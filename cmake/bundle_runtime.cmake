@@ -13,7 +13,8 @@ endforeach()
 # A compiler may have added its own folder as a run path. The loader knows $ORIGIN only where /proc is mounted.
 file(GLOB libraries ${folder}/*)
 execute_process(COMMAND patchelf --remove-rpath ${libraries})
-execute_process(COMMAND patchelf --set-rpath $ORIGIN/../lib/gossamer:/usr/lib/gossamer ${prefix}/bin/gossamer)
+# Unlike DT_RUNPATH, DT_RPATH comes before an older library in LD_LIBRARY_PATH.
+execute_process(COMMAND patchelf --force-rpath --set-rpath $ORIGIN/../lib/gossamer:/usr/lib/gossamer ${prefix}/bin/gossamer)
 
 set(version ${CPACK_GOSSAMER_COMPILER_VERSION})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/gcc-runtime.txt.in ${prefix}/share/doc/gossamer/gcc-runtime.txt @ONLY)
