@@ -29,6 +29,10 @@ bool is_loopback(const std::string& host) {
 }  // namespace
 
 std::expected<url_parts, std::string_view> split_url(const std::string& text) {
+  // libcurl would take the first segment of the path for the missing host.
+  if (const std::size_t colon = text.find(':');
+      colon == text.find(":///") && colon != std::string::npos)
+    return std::unexpected("it has no valid host");
   const url_ptr url(curl_url(), &curl_url_cleanup);
   switch (curl_url_set(url.get(), CURLUPART_URL, text.c_str(),
                        CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS)) {

@@ -326,6 +326,7 @@ scene('a wrong configuration exits with 2, names its cause, and shows no secret'
     [{ ...hooks, hook_secret: 'whsec_hunter2' }, /hook_secret.*base64/],
     [{ ...hooks, hook_url: 'http://me:hunter2@127.0.0.1:1' }, /no user and no password/],
     [{ ...hooks, hook_url: 'file:///dev/null' }, /hook_url.*must be a URL/],
+    [{ ...hooks, hook_url: 'http:///localhost/hook' }, /hook_url.*must be a URL/],
     [{ ...hooks, hook_timeout: 45_000 }, /below connect_timeout/],
     [{ join_rooms: 'a*b' }, /join_rooms/],
   ]) {

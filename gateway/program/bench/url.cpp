@@ -33,8 +33,6 @@ url read_url(std::string_view text) {
   const bool is_secure = start == "https:" || start == "wss:";
   if (!is_secure && start != "http:" && start != "ws:")
     throw refuse("a URL begins with http:// or https://");
-  // libcurl would take the path for the host, as in `http://$UNSET/chat`.
-  if (text.substr(start.size()).starts_with("///")) throw refuse("it has no valid host");
   const auto parts = outbound::split_url(std::string(text));
   if (!parts) throw refuse(parts.error());
   if (parts->has_login) throw std::invalid_argument(login_refusal);
