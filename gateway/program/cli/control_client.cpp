@@ -104,6 +104,9 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& re
     (void)::unlink(socket.c_str());
   if (!call.peer || (!is_answered && request.is_repeatable)) return std::nullopt;
   if (!is_answered) call.body = "the node has not answered, but may still do it\n";
+  if (const int status = number(CURLINFO_RESPONSE_CODE); status >= 400 && call.body.empty())
+    call.body =
+        fmt::format("the node refuses the arguments as malformed or too large ({})\n", status);
   return node_answer{is_answered ? number(CURLINFO_RESPONSE_CODE) : unanswered_status,
                      std::move(call.body), call.peer->pid, socket};
 }

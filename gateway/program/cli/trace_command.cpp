@@ -67,16 +67,19 @@ class line_printer {
   std::multimap<std::uint64_t, std::string> waiting_;
 };
 
-// In a rolling restart, the next node of this machine continues the trace.
-int follow_trace(node_request request, bool as_json, time_point until) {
+// In a rolling restart, the next node of this machine continues the trace. A `length` of 0 has no
+// end. It counts from the first answer, for which a frozen node may have made the command wait.
+int follow_trace(node_request request, bool as_json, milliseconds length) {
   constexpr milliseconds poll_interval{100};
   constexpr seconds patience{10};
   line_printer printer(as_json);
+  time_point until = time_point::max();
   for (time_point gives_up_at{}; clock::now() < until; std::this_thread::sleep_for(poll_interval)) {
     const auto answer = ask(request);
     const bool is_good = answer && answer->status == 200;
     if (!printer.print(is_good ? answer->body : "")) return 1;
     if (is_good) {
+      if (request.preferred.empty() && length.count() != 0) until = clock::now() + length;
       gives_up_at = clock::now() + patience;
       if (const auto before = std::exchange(request.preferred, answer->socket);
           !before.empty() && before != answer->socket)
@@ -129,9 +132,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   if (!filter.is_valid())
     throw std::invalid_argument("give --key, --user, --room or --socket, with 1 to 1024 bytes");
   request.body = to_json(filter);
-  return follow_trace(
-      request, as_json,
-      duration_ms == 0 ? time_point::max() : clock::now() + milliseconds(duration_ms));
+  return follow_trace(request, as_json, milliseconds(duration_ms));
 }
 
 }  // namespace gossamer::cli
