@@ -48,7 +48,8 @@ has_utf16_mark() {
 content_of() {
   local content
   content=$(LC_ALL=C tr -d '\0' < "$1") || die "$1: cannot be read"
-  ! has_utf16_mark "$content" || die "$1: begins with a UTF-16 mark: replace its content with the output of iconv -f UTF-16 -t UTF-8 '$1'"
+  ! has_utf16_mark "$content" ||
+    die "$1: begins with a UTF-16 mark: run iconv -f UTF-16 -t UTF-8 '$1' > COPY, and replace its content with that of COPY"
   printf '%s\n' "$content"
 }
 

@@ -10,8 +10,8 @@ std::expected<std::string_view, std::string> plain_text(std::string_view content
   if (!content.starts_with("\xff\xfe") && !content.starts_with("\xfe\xff"))
     return without_utf8_mark(content);
   return std::unexpected(
-      fmt::format("begins with a UTF-16 mark: replace its content with the output of iconv -f "
-                  "UTF-16 -t UTF-8{}",
+      fmt::format("begins with a UTF-16 mark: run iconv -f UTF-16 -t UTF-8{} > COPY, and replace "
+                  "its content with that of COPY",
                   path.empty() ? "" : fmt::format(" '{}'", path)));
 }
 

@@ -88,7 +88,7 @@ def run(*arguments, given=None, **variables):
 
 def utf16_refusal(file):
     """Returns what the program and the scripts say about a file with a UTF-16 mark."""
-    return f"{file}: begins with a UTF-16 mark: replace its content with the output of iconv -f UTF-16 -t UTF-8 '{file}'"
+    return f"{file}: begins with a UTF-16 mark: run iconv -f UTF-16 -t UTF-8 '{file}' > COPY, and replace its content"
 
 
 def get(port, target, host='127.0.0.1'):

@@ -44,8 +44,8 @@ std::optional<problem> apply_flag(effective_settings& to, std::string key,
 TEST(Config, IsUtf8WithOrWithoutAMark) {
   EXPECT_EQ(from_file("\xef\xbb\xbfport = 1\r\n").at(0).key, "port");
   EXPECT_EQ(complaint_about(std::string("\xff\xfe#\0", 4)),
-            "a.toml: begins with a UTF-16 mark: replace its content with the output of "
-            "iconv -f UTF-16 -t UTF-8 'a.toml'");
+            "a.toml: begins with a UTF-16 mark: run iconv -f UTF-16 -t UTF-8 'a.toml' > COPY, "
+            "and replace its content with that of COPY");
 }
 
 TEST(Config, HasTheDefaultsOfTheLibrary) {

@@ -103,8 +103,8 @@ TEST(Secret, KeepsItsMarkAndBlanksIfItIsTooShortWithoutThem) {
 TEST(Secret, IsRefusedAfterAUtf16MarkEvenIfItIsNoUtf16) {
   for (const std::string secret : {"\xff\xfe 0123456789abcde", "\xfe\xff 0123456789abcdef"}) {
     EXPECT_EQ(detail::secret_in_file(secret, "my key").error().text,
-              "my key: begins with a UTF-16 mark: replace its content with the output of "
-              "iconv -f UTF-16 -t UTF-8 'my key'");
+              "my key: begins with a UTF-16 mark: run iconv -f UTF-16 -t UTF-8 'my key' > COPY, "
+              "and replace its content with that of COPY");
     EXPECT_THAT(detail::secret_in_option(secret).error().text,
                 ::testing::StartsWith("cluster.secret: begins with a UTF-16 mark"));
     // The manual gives this remedy for random bytes that happen to begin with the mark.
