@@ -128,6 +128,7 @@ class typescript_types {
   [[nodiscard]] std::string definition(const std::string& name, const named_shape& type) const {
     if (!type.enumerators.empty()) {
       std::vector<std::string> words;
+      words.reserve(type.enumerators.size());
       for (const auto& enumerator : type.enumerators) words.push_back(string_literal(enumerator));
       return fmt::format("export type {} = {};\n", name, fmt::join(words, " | "));
     }

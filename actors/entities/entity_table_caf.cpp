@@ -169,6 +169,7 @@ class lane_table final : public entity_table, public entity_home {
   template <class Visit>
   void for_each_in(shard_entities& shard, const Visit& visit) {
     std::vector<entity_actor*> actors;
+    actors.reserve(shard.entities.size());
     for (const auto& [key, actor] : shard.entities) actors.push_back(actor);
     for (entity_actor* const actor : actors) visit(*actor);
   }

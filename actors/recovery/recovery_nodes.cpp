@@ -563,6 +563,7 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool is_as
     session->until = part_.now() + std::min<duration>(milliseconds(offered.left_ms),
                                                       owner_.options_.max_disconnection_duration);
     std::vector<rooms::room_ptr> rooms;
+    rooms.reserve(offered.rooms.size());
     for (const auto& name : offered.rooms) rooms.push_back(nsp->rooms().find_or_create(name));
     auto state = std::make_shared<away_state>(*nsp, part_.index, offered.id, std::move(rooms));
     state->is_claimed = state->is_moving = true;

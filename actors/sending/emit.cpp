@@ -197,7 +197,7 @@ void send_ack_request(const socket_ref& target, ack_request&& request, const emi
 
 task<result<args>> wait_elsewhere(socket_ref target, std::string event, args arguments,
                                   emit_flags flags) {
-  co_return co_await completion<result<args>>([&](auto done) {
+  co_return co_await completion<result<args>>([&](const auto& done) {
     if (const auto error = ask_elsewhere(target, event, arguments, flags, done)) done(error);
   });
 }

@@ -63,7 +63,7 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
 task<broadcast_answers> emit_to_servers(const nsp_ref& nsp, std::string_view event,
                                         const args_view& arguments) {
   return [](nsp_ref nsp_handle, std::string name, args values) -> task<broadcast_answers> {
-    co_return co_await completion<broadcast_answers>([&](auto done) {
+    co_return co_await completion<broadcast_answers>([&](const auto& done) {
       if (emit_to_servers(nsp_handle, name, values, done))
         done({/*complete=*/false, {}, {}, {}, {}});
     });

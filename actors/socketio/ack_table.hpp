@@ -27,6 +27,7 @@ template <class Handler>
 class ack_table {
  public:
   /// Waits for the ack `id`, for ever if there is no deadline.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): try_emplace moves the handler.
   result<void> add(std::uint64_t id, Handler handler, std::optional<time_point> deadline = {},
                    std::size_t count_max = limits::acks_per_socket_max) {
     if (size() >= count_max) return make_error_code(errc::too_many_acks);

@@ -106,6 +106,7 @@ nsp_ref server_core::find_ref(std::string_view name) const {
 std::vector<nsp_core*> server_core::parents() const {
   const std::lock_guard lock(mutex_);
   std::vector<nsp_core*> listed;
+  listed.reserve(parents_.size());
   for (const auto& nsp : parents_) listed.push_back(nsp.get());
   return listed;
 }

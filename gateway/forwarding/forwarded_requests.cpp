@@ -135,6 +135,7 @@ std::optional<forwarded_requests::served_request> forwarded_requests::finish(std
 
 std::vector<forwarded_requests::served_request> forwarded_requests::finish_all() {
   std::vector<served_request> requests;
+  requests.reserve(served_.size());
   for (auto& [number, request] : served_) requests.push_back(std::move(request));
   served_.clear();
   numbers_.clear();

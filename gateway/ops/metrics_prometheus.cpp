@@ -105,6 +105,7 @@ void collect_sessions(scrape& output, const transport::engine_stats& stats) {
 
 std::vector<std::pair<std::string, lane*>> all_lanes(lane_group& lanes) {
   std::vector<std::pair<std::string, lane*>> named_lanes;
+  named_lanes.reserve(lanes.size() + 1);
   for (std::size_t i = 0; i < lanes.size(); ++i)
     named_lanes.emplace_back(std::to_string(i), &lanes.at(i));
   named_lanes.emplace_back("service", &lanes.service());

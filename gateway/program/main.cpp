@@ -139,8 +139,8 @@ std::optional<std::string> listen_ops(const config::effective_settings& effectiv
   const auto address = *config::read_address(settings.ops_listen);
   const auto bound = io.listen_ops({address.host, address.port});
   if (bound) return std::nullopt;
-  const auto problem = fmt::format("cannot listen on {} for operators: {}", settings.ops_listen,
-                                   bound.error().message());
+  auto problem = fmt::format("cannot listen on {} for operators: {}", settings.ops_listen,
+                             bound.error().message());
   if (effective.is_given("ops_listen")) return problem;
   log.warn("{}", problem);
   return std::nullopt;

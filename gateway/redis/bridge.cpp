@@ -169,6 +169,7 @@ void bridge::tick() {
   count_known_servers();
   if (!writer_->follow_keys()) return;
   std::vector<std::string> names;
+  names.reserve(channels_of_.size());
   for (const auto& [name, channels] : channels_of_) names.push_back(name);
   for (const auto& name : names) add_namespace(name);
 }

@@ -84,7 +84,7 @@ class old_reader {
     }
   }
   bool copy_pairs(std::optional<std::size_t> count, int depth) {
-    return count && copy_values(*count, depth) && copy_values(*count, depth);
+    return copy_values(count, depth) && copy_values(count, depth);
   }
 
   std::string_view input_;

@@ -45,6 +45,7 @@ bool fleet_uids::has(std::string_view uid) const {
 std::vector<std::string> fleet_uids::channel_names() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> names;
+  names.reserve(keys_.size());
   for (const auto& key : keys_) names.push_back(fleet_mac(key, "channel"));
   return names;
 }

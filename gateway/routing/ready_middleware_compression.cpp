@@ -81,7 +81,7 @@ bool on_compression_thread(std::size_t size_bytes, std::function<void()> work) {
 task<> compress_elsewhere(response& answer, coding encoding, int level) {
   const auto body = compressed_body::reserve(answer.body_bytes());
   if (body == nullptr) co_return;
-  const bool is_smaller = co_await completion<bool>([&](auto done) {
+  const bool is_smaller = co_await completion<bool>([&](const auto& done) {
     const auto begin = [body, encoding, level, done](std::optional<std::string> content) {
       if (!content) return done(false);
       const std::size_t size = content->size();

@@ -56,7 +56,7 @@ void rebalancer::serve(server_core& table, control::inventory& commands) {
     const auto shed_counts = arguments.get<control::clients_by_node>(0);
     return shed_counts && !is_clientless() ? make_args(shed_own(*shed_counts)) : args();
   };
-  commands.shed = [this](const control::clients_by_node& shed_counts, auto done) {
+  commands.shed = [this](const control::clients_by_node& shed_counts, const auto& done) {
     auto image = socketio::image_of(server_core::report_nsp, "shed", make_args(shed_counts));
     (void)cluster_.adapter()->ask(
         cluster::server_emit_ack{{}, answer_time, std::move(image)}, answer_time,

@@ -22,7 +22,7 @@ result<bound_address> server::listen_ops(const ops_options& address) {
                                address.host, address.port, bound.error().message());
     return bound.error();
   }
-  const bound_address endpoint{bound->address, bound->port};
+  bound_address endpoint{bound->address, bound->port};
   if (!parts_->ops_bound) parts_->ops_bound = endpoint;
   return endpoint;
 }

@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 
 #include <cerrno>
+#include <span>
 #include <sys/random.h>
 
 namespace gossamer {
@@ -21,12 +22,11 @@ std::uint64_t random_source::below(std::uint64_t bound) {
 
 std::uint64_t kernel_random::next() {
   if (left_ == 0) {
-    auto* output = reinterpret_cast<unsigned char*>(buffer_);
-    std::size_t filled = 0;
-    while (filled < sizeof buffer_) {
-      const ssize_t read_size = ::getrandom(output + filled, sizeof buffer_ - filled, 0);
+    std::span<std::byte> unfilled = std::as_writable_bytes(std::span(buffer_));
+    while (!unfilled.empty()) {
+      const ssize_t read_size = ::getrandom(unfilled.data(), unfilled.size(), 0);
       GOSSAMER_CHECK(read_size >= 0 || errno == EINTR);
-      if (read_size > 0) filled += static_cast<std::size_t>(read_size);
+      if (read_size > 0) unfilled = unfilled.subspan(static_cast<std::size_t>(read_size));
     }
     left_ = std::size(buffer_);
   }

@@ -101,7 +101,6 @@ void load(span_reader& reader, T& value) {
   const std::string_view input = reader.take(sizeof value);
   if (input.empty()) return;
   if (reader.check(!std::same_as<T, bool> || static_cast<std::uint8_t>(input[0]) <= 1)) {
-    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): `take` has checked the size.
     std::memcpy(&value, input.data(), sizeof value);
   }
 }

@@ -23,7 +23,7 @@ seed_list read_seed_file(const std::string& path) {
 seed_lookup::seed_lookup(lane& home, const seed_source& source, std::string servers, finished done)
     : home_(home), servers_(std::move(servers)), done_(std::move(done)) {
   if (const auto* program = std::get_if<seed_program>(&source.location)) {
-    program_.emplace(home, program->arguments, [this](auto result) { take_output(result); });
+    program_.emplace(home, program->arguments, [this](const auto& result) { take_output(result); });
   } else if (const auto* file = std::get_if<seed_file>(&source.location)) {
     resolve(read_seed_file(file->path));
   } else if (const auto* name = std::get_if<dns_name>(&source.location)) {

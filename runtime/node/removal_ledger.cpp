@@ -43,7 +43,7 @@ std::optional<removal_report> removal_ledger::abandoned_by(time_point now, const
   if (!sources_.contains(source)) return std::nullopt;
   source_record& record = merge({.source = source, .state = state});
   plan_check(now, record);
-  const removal_report news{{record.last}};
+  removal_report news{{record.last}};
   forget_surplus();
   return news;
 }

@@ -14,6 +14,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <fmt/format.h>
 #include <stdexcept>
@@ -37,7 +38,9 @@ bool is_too_old(const boost::json::value& version, const compat_row& row) {
   const std::string_view range = version.get_string();
   const auto digits = range.find_first_of("0123456789");
   if (digits == std::string_view::npos) return false;
-  return std::atoi(range.data() + digits) < row.major_version_min;
+  int major_version = 0;
+  const auto parsed = std::from_chars(range.begin() + digits, range.end(), major_version);
+  return parsed.ec == std::errc() && major_version < row.major_version_min;
 }
 
 boost::json::object read_object(const std::string& path) {

@@ -35,6 +35,7 @@ std::vector<std::string> row_of(const node& child, int pid, time_point now) {
 std::vector<std::string> status_lines(std::span<const node> nodes, std::span<const int> pids,
                                       time_point now) {
   std::vector<std::vector<std::string>> rows;
+  rows.reserve(nodes.size());
   for (std::size_t i = 0; i < nodes.size(); ++i) rows.push_back(row_of(nodes[i], pids[i], now));
   return control::lines_of(rows);
 }

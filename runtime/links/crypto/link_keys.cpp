@@ -70,6 +70,7 @@ link_keys::link_keys(std::string_view label, const membership::key_ring& ring) {
 
 std::vector<link_key_id> link_keys::ids() const {
   std::vector<link_key_id> key_ids;
+  key_ids.reserve(keys_.size());
   for (const link_key& key : keys_) key_ids.push_back(key.id);
   return key_ids;
 }

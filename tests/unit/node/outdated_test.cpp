@@ -22,7 +22,7 @@ std::string offer_of_0_7() {
       "00000701010100036f6c64000a302e372e302061743d30");
 }
 
-class OutdatedNodes : public ::testing::Test {
+class outdated_nodes : public ::testing::Test {
  protected:
   /// Starts a node that announces this version. Each node boots later than the ones before it.
   node_core& start(int number, const std::vector<int>& seeds, const std::string& version) {
@@ -35,6 +35,7 @@ class OutdatedNodes : public ::testing::Test {
 
   core_network nodes_;
 };
+using OutdatedNodes = outdated_nodes;
 
 TEST(OutdatedReleases, AreThoseBefore08) {
   for (const char* const metadata : {"0.1.0", "0.7.0 at=0", "0.7.12 replacement at=0 emitter"})
