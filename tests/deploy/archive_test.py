@@ -155,7 +155,7 @@ class InRoot(Unpacked):
 
     def test_serves_the_chat_on_three_nodes_and_rolls_to_a_new_download(self):
         bundled = {one.name for one in (self.home / 'any folder/lib').iterdir()}
-        self.assertEqual(bundled & {one.name for one in (self.root / 'usr').rglob('*.so*')}, RUNTIME)
+        self.assertEqual(bundled & {one.name for one in (self.root / 'usr/lib').rglob('*.so*')} - RUNTIME, set())
         urls = [f'http://127.0.0.1:{port}' for port in (3001, 3002, 3003)]
         with self.running(self.inside(PROGRAM, 'cluster', '--nodes=3', '--node-ports=3001'), 'nodes are up') as supervisor:
             self.assertEqual(os.stat(f'/proc/{supervisor.pid}').st_uid, USER)

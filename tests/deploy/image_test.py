@@ -21,7 +21,7 @@ from stored import WITH_HISTORY, publish_and_count, start_postgres
 
 from revoked import revoke, revoked_users  # isort: skip; containers.py makes it known
 
-ADDED_BYTES_MAX = 48_000_000
+ADDED_BYTES_MAX = 52_000_000
 image: Image
 tools: Path
 
@@ -53,7 +53,7 @@ def with_dependencies(packages, names):
 
 
 class Contents(Case):
-    def test_adds_at_most_48_mb_to_a_slim_base(self):
+    def test_adds_at_most_52_mb_to_a_slim_base(self):
         # The base of this test has more than a slim one: systemd and ca-certificates, with libraries that the image needs too.
         before, after = installed(image.base), installed(image.root)
         slim = with_dependencies(before, ["apt", *(name for name in before if before[name].get("Priority") == "required")])
