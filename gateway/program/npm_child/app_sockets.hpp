@@ -78,6 +78,7 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   void on_left(detail::socket_core& socket, std::string_view room) override;
   void on_closed(detail::socket_core& /*socket*/) override {}
   void on_joined_away(typed_data& /*session_data*/, std::string_view /*room*/) override {}
+  void on_recovering(typed_data& /*session_data*/) override {}
 
   [[nodiscard]] mirror* find(std::uint64_t number) const;
   mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& nsp);
