@@ -77,14 +77,15 @@ class Buildah:
     def __call__(self, *arguments, timeout=900, within=()):
         return sh(*within, *self.command, *arguments, timeout=timeout, env={**os.environ, "BUILDAH_ISOLATION": "chroot"})
 
-    def make_base(self, root, compiles=False):
+    def make_base(self, root, runs_npm=False, compiles=False):
         empty = self("from", "scratch")
         self("add", empty, root, "/")
         with tempfile.NamedTemporaryFile("w") as source:  # it fails `apt-get update`, as a suite that Debian has removed does
             print("deb file:/srv/retired bookworm-backports main", file=source, flush=True)
             self("add", "--chmod", "644", empty, source.name, "/etc/apt/sources.list.d/retired.list")
-        if compiles:  # It also stands in for micromamba's image, and trusts the certificates that this machine does.
+        if compiles:  # It also stands in for micromamba's image.
             self("add", empty, shutil.which("micromamba"), "/usr/bin/micromamba")
+        if runs_npm or compiles:  # It trusts the certificates that this machine does.
             for place in ("/etc/ssl/host.crt", "/etc/ssl/certs/ca-certificates.crt"):
                 self("add", empty, "/etc/ssl/certs/ca-certificates.crt", place)
             self("config", "--env", "NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt", empty)
