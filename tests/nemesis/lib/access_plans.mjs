@@ -55,14 +55,14 @@ export const accessPlans = {
       await roll(trial, seeds);
     });
     await assertRevoked(trial);
-    const { session } = leaver;
+    leaver.close();
     await trial.round(async () => {
       await Promise.all(three.map((slot) => trial.kill(slot)));
       await trial.start(...three);
+      leaver = trial.workload.resident(trial.boot('n2'), { user: leaver.user, rooms: leaver.rooms });
     });
     await assertRevoked(trial);
-    await waitFor(() => leaver.session !== session, 'a new session of the user with the old token');
-    await trial.round(() => trial.workload.connected());
+    assert.ok(leaver.session.received.length > 0, 'the user has not come back with an old token');
   },
 
   /** While a user's hook is pending, another node accepts an event for that user. */
