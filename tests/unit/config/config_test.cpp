@@ -159,7 +159,7 @@ TEST(Config, KeepsTheLetterCaseOfOtherTexts) {
 TEST(Config, NamesTheLineOfABadFile) {
   EXPECT_THAT(complaint_about("port = 1\nhost = \n"), StartsWith("a.toml:2: "));
   EXPECT_THAT(complaint_about("port = 1\nport = 2\n"), StartsWith("a.toml:2: "));
-  EXPECT_THAT(complaint_about("\xff\xfe\xff"), StartsWith("a.toml:1: "));
+  EXPECT_THAT(complaint_about("\xff\xfd\xff"), StartsWith("a.toml:1: "));
 }
 
 TEST(Config, RefusesBadNumbersFromEverySource) {

@@ -28,7 +28,7 @@ TEST(StreamBacklog, LeavesMostOfTheLinkToOthers) {
   for (int i = 0; i < 10; ++i) EXPECT_FALSE(link.push(part, 0, priority::data, {}));
 
   // It gets its share again although the queue of the others never empties.
-  link.open(1, stream_backlog::share_bytes);
+  link.open(cluster::version_max, stream_backlog::share_bytes);
   (void)link.granted(cluster::credit{1}, {});
   (void)link.flush({});
   ASSERT_EQ(link.queued_count(), 10U);
