@@ -101,6 +101,7 @@ class Worker {
 /** An official client, which records what happens to it. */
 class Client {
   #events = new Map();
+  #steps = [];
   /** For each connect, whether it has recovered the session. */
   connects = [];
 
@@ -109,6 +110,9 @@ class Client {
     this.socket = connect(`http://127.0.0.1:${application.port}`, { forceNew: true, auth: { user, ...auth }, query });
     this.socket.onAny((name, ...args) => this.got(name).push(args.slice(0, -1)));
     this.socket.on('connect', () => this.connects.push(this.socket.recovered));
+    for (const step of ['connect', 'connect_error', 'disconnect']) {
+      this.socket.on(step, (cause = '') => this.#steps.push(`${step}(${cause})`));
+    }
     this.socket.on('question', (ack) => ack(this.id));
     // Otherwise the client itself may repeat an event; see "Special cases" in docs/guarantees.md#recovery.
     this.socket.io.on('reconnect_attempt', () => { this.socket.receiveBuffer.length = 0; });
@@ -128,7 +132,7 @@ class Client {
   async connected(count = 1) {
     const { socket } = this;
     await waitFor(() => this.connects.length >= count && socket.connected && socket.io.engine.transport.name === 'websocket',
-      () => `connect ${count} of ${this.user}, which had ${this.connects.length}, and is on ${socket.io.engine.transport.name}`);
+      () => `connect ${count} of ${this.user}, on ${socket.io.engine.transport.name} after ${this.#steps.join(', ')}`);
     const pid = await this.ask('worker');
     this.worker = await waitFor(() => this.application.workers.find((worker) => worker.pid === pid), `the worker ${pid}`);
     return this;

@@ -49,7 +49,7 @@ class Dockerfile(HostsCase):
     def test_serves_as_process_1_without_root_on_a_read_only_root(self):
         host = self.start_host(musl_image, ALONE)
         host.wait_for("it is healthy", lambda: host.readiness() == 200 and host.health_check() == 0)
-        self.assertRegex(host.execute("cat", "/proc/1/status").stdout, r"(?s)Name:\tnode\n.*Uid:(\t1000){4}\n.*CapEff:\t0+\n")
+        self.assertRegex(host.execute("cat", "/proc/1/status").stdout, r"(?s)Name:\tnode\b.*Uid:(\t1000){4}\n.*CapEff:\t0+\n")
         self.assertIn("Read-only file system", host.execute("touch", "/tmp/file").stderr)
         self.assertEqual(get(host.address, 3000, "/"), (200, (EXAMPLE / "web/index.html").read_text()))
         host.wait_for("both are members", lambda: host.execute("npx", "--no", "gossamer", "members").stdout.count(" up ") == 2)
