@@ -144,6 +144,7 @@ result<void> cluster_side::join() {
   if (node_ == nullptr) return {};
   const auto started = node_->start();
   if (!started) return started;
+  is_connected_ = true;
   node_->connect(port_);
   actors_->add_port(port_);
   return started;
@@ -177,7 +178,11 @@ void cluster_side::leave() {
 }
 
 void cluster_side::end(time_point until) {
-  if (node_ != nullptr) node_->end(until);
+  if (node_ == nullptr) return;
+  // A node closes only the ports that it has. The queue of any other port holds services that own
+  // the port, so it must be emptied while the lanes still run.
+  if (!is_connected_) node_->disconnect(port_);
+  node_->end(until);
 }
 
 void cluster_side::disconnect() {

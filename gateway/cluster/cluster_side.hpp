@@ -131,6 +131,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// The node may run before `enter` returns, for another server.
   std::atomic<bool> is_entered_{false};
   std::atomic<bool> serves_actors_{false};
+  std::atomic<bool> is_connected_{false};
   std::atomic<bool> has_left_{false};
 
   log_limiter log_limiter_;
