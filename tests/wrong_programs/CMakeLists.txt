@@ -1,6 +1,7 @@
 # Tests the compiler's first message for programs that use the library wrongly. Only for g++, because other compilers
 # format their messages differently.
-list(TRANSFORM gossamer_public_folders PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE public)
+set(public ${gossamer_public_folders} gateway/testing/include)
+list(TRANSFORM public PREPEND ${PROJECT_SOURCE_DIR}/)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   gossamer_suite(wrong_programs COMMAND ${python} check.py ${CMAKE_CXX_COMPILER} ${public} TIER full LABEL slow)
 else()
