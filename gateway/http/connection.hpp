@@ -42,6 +42,8 @@ struct detached_connection {
   peer_address peer;
   std::string unread;
   bool has_moved = false;  // The connection comes from another lane, and is not new.
+  /// Not null if a full server has taken the connection for a single request; see server::admit.
+  std::shared_ptr<const void> surplus{};
 };
 
 class connection final : public pollable, private timer, public flushable {

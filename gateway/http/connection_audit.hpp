@@ -36,6 +36,8 @@ class connection_audit final : private timer {
 
   /// Starts a few rounds of audits of the lane's connections. Runs on: any thread.
   void request();
+  /// Returns how many connections the server may hold, as last seen. Runs on: any thread.
+  [[nodiscard]] std::size_t capacity() const { return pool_.capacity; }
 
  private:
   void on_timer(time_point now) override;

@@ -47,7 +47,7 @@ enum class refusal : std::uint8_t {
   body_too_large,   // 413: a body over the limit of its route
   head_timeout,     // 408
   body_timeout,     // 408
-  server_full,      // 503: more connections than server_options::connections_max
+  server_full,      // 503: beyond server_options::connections_max or the limit of open files
   count             // the number of reasons
 };
 inline constexpr std::size_t refusal_count = static_cast<std::size_t>(refusal::count);

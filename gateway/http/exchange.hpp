@@ -76,6 +76,9 @@ class exchange {
   /// True until the exchange is answered or hijacked, or the client has gone.
   [[nodiscard]] bool open() const { return owner_ != nullptr; }
   [[nodiscard]] bool is_upgrade() const { return upgrade_; }
+  /// True if the server is full, and the connection ends with the answer. Such a request must not
+  /// begin a session or a WebSocket.
+  [[nodiscard]] bool is_surplus() const { return is_surplus_; }
   /// Returns the connection, or null if the exchange is not open() or another process relayed it.
   [[nodiscard]] connection* connection_or_null() const;
 
@@ -97,6 +100,7 @@ class exchange {
   std::uint32_t place_;  // The position among the requests of the connection.
   bool upgrade_;
   bool complete_ = false;
+  bool is_surplus_ = false;
 };
 
 }  // namespace gossamer::http

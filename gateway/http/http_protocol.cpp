@@ -20,10 +20,11 @@ constexpr std::size_t body_piece_bytes = std::size_t{128} << 10U;
 
 }  // namespace
 
-http_protocol::http_protocol(connection& client, lane_server& lane_part)
-    : connection_(client), server_(lane_part) {
+http_protocol::http_protocol(connection& client, lane_server& lane_part,
+                             std::shared_ptr<const void> surplus)
+    : connection_(client), server_(lane_part), surplus_(std::move(surplus)) {
   // A client that sends nothing is closed after this time. A TLS handshake has the same time.
-  connection_.wake_at(server_.home().now() + server_.options().headers_timeout);
+  connection_.wake_at(server_.home().now() + server_.head_time(surplus_ != nullptr));
 }
 
 http_protocol::~http_protocol() {
@@ -49,7 +50,7 @@ bool http_protocol::read_request(std::string_view& data) {
   if (incoming_ == nullptr) {
     incoming_ = std::make_unique<incoming_request>(server_.options().head_bytes_max,
                                                    server_.options().header_fields_max);
-    incoming_->deadline = server_.home().now() + server_.options().headers_timeout;
+    incoming_->deadline = server_.home().now() + server_.head_time(surplus_ != nullptr);
     update_timer();
   }
   auto progress = incoming_->reader.read(data);
@@ -105,6 +106,7 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   const auto new_exchange =
       std::make_shared<exchange>(*this, place, server_.next_number(), incoming_->reader.take());
   new_exchange->complete_ = progress == request_reader::progress::complete;
+  new_exchange->is_surplus_ = surplus_ != nullptr;
   incoming_->handler = handler;
   incoming_->exchange = new_exchange;
   handler->on_head(new_exchange);
@@ -161,7 +163,7 @@ void http_protocol::dispatch() {
   request_slot.handler = finished->handler;
   request_slot.number = finished->exchange->number();
   request_slot.head_only = head.method == method::head;
-  request_slot.close = !head.keep_alive;
+  request_slot.close = !head.keep_alive || surplus_ != nullptr;
   // Frames follow an upgrade, even if HTTP/1.0 or `Connection: close` allows no further request.
   upgrade_pending_ = finished->exchange->is_upgrade();
   no_more_requests_ = no_more_requests_ || (request_slot.close && !upgrade_pending_);
@@ -193,6 +195,7 @@ void http_protocol::answer(std::uint32_t place, response&& content) {
     return;
   }
   GOSSAMER_CHECK(index < slots_.size());
+  if (surplus_ != nullptr && content.status == 503) server_.count(refusal::server_full);
   slot& request_slot = slots_[index];
   request_slot.open_exchange = nullptr;
   request_slot.close = request_slot.close || content.close || server_.closes_after_answers();
@@ -410,8 +413,8 @@ void http_protocol::update_timer() {
   } else if (incoming_ != nullptr && !incoming_->deferred) {
     connection_.wake_at(incoming_->deadline);
   } else if (slots_.empty()) {
-    connection_.wake_at(now +
-                        (first_place_ == 0 ? options.headers_timeout : options.keep_alive_timeout));
+    connection_.wake_at(now + (first_place_ == 0 ? server_.head_time(surplus_ != nullptr)
+                                                 : options.keep_alive_timeout));
   } else if (is_half_closed_) {
     // A client that has ended its side may have gone altogether, and only an answer would show
     // that. So the wait for the handler is limited.

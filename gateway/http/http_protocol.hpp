@@ -38,7 +38,9 @@ class lane_server;
 
 class http_protocol final : public protocol, public exchange_owner {
  public:
-  http_protocol(connection& client, lane_server& lane_part);
+  /// With `surplus` (see detached_connection), the connection serves only one request.
+  http_protocol(connection& client, lane_server& lane_part,
+                std::shared_ptr<const void> surplus = {});
   ~http_protocol() override;
 
   void on_bytes(std::span<char> data) override;
@@ -109,6 +111,7 @@ class http_protocol final : public protocol, public exchange_owner {
 
   connection& connection_;
   lane_server& server_;
+  const std::shared_ptr<const void> surplus_;
   std::unique_ptr<incoming_request> incoming_;
   std::vector<slot> slots_;
   std::shared_ptr<body_transfer> transfer_;

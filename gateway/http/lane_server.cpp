@@ -15,6 +15,8 @@ namespace gossamer::http {
 namespace {
 
 constexpr milliseconds stop_check{50};
+// There are few places for surplus connections, so a silent one must soon give its place up.
+constexpr milliseconds surplus_head_time{2'000};
 
 }  // namespace
 
@@ -29,22 +31,31 @@ lane_server::lane_server(const server_options& options, const route_table& route
 
 lane_server::~lane_server() = default;
 
+milliseconds lane_server::head_time(bool is_surplus) const {
+  return std::min(options_.headers_timeout, is_surplus ? surplus_head_time : milliseconds::max());
+}
+
 void lane_server::begin(detached_connection&& detached, std::unique_ptr<tls_filter> tls) {
+  auto surplus = std::move(detached.surplus);
   if (options_.skips_proxy_header ||
       (options_.proxy_protocol && options_.proxies.has(detached.peer))) {
-    return begin_proxied(connections_.adopt(std::move(detached)), std::move(tls));
+    return begin_proxied(connections_.adopt(std::move(detached)), std::move(tls),
+                         std::move(surplus));
   }
   connection& client = connections_.adopt(std::move(detached), std::move(tls));
-  auto owned_protocol = std::make_unique<http_protocol>(client, *this);
+  auto owned_protocol = std::make_unique<http_protocol>(client, *this, std::move(surplus));
   http_protocol& protocol = *owned_protocol;
   client.become(std::move(owned_protocol));
   if (stopping_) protocol.on_stopping();
 }
 
 // Starts a connection that sends a PROXY header before TLS and HTTP.
-void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> tls) {
+void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> tls,
+                                std::shared_ptr<const void> surplus) {
   proxy_protocol::handlers handlers;
-  handlers.make_next = [this, &client] { return std::make_unique<http_protocol>(client, *this); };
+  handlers.make_next = [this, &client, surplus] {
+    return std::make_unique<http_protocol>(client, *this, surplus);
+  };
   handlers.on_refused = [this, &client] {
     count(refusal::malformed);
     if (!log_limiter_.allows("proxy header", home().now())) return;
@@ -53,8 +64,9 @@ void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> 
         "must send one",
         client.peer().ip());
   };
-  client.become(std::make_unique<proxy_protocol>(client, options_.headers_timeout, std::move(tls),
-                                                 std::move(handlers), options_.skips_proxy_header));
+  client.become(std::make_unique<proxy_protocol>(client, head_time(surplus != nullptr),
+                                                 std::move(tls), std::move(handlers),
+                                                 options_.skips_proxy_header));
 }
 
 void lane_server::turn_away(detached_connection&& detached) {
@@ -68,8 +80,7 @@ void lane_server::turn_away(detached_connection&& detached) {
 void lane_server::count(refusal reason) {
   refusals_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   if (reason == refusal::server_full && log_limiter_.allows("full", home().read_clock())) {
-    options_.log.warn("connections are used up: refusing new ones capacity={}",
-                      options_.connections_max);
+    options_.log.warn("connections are used up: refusing new ones capacity={}", audit_.capacity());
   }
   const bool is_large = reason == refusal::head_too_large || reason == refusal::too_many_fields;
   if (is_large && log_limiter_.allows("head", home().read_clock())) {

@@ -38,6 +38,8 @@ class lane_server final : private timer {
   [[nodiscard]] lane& home() { return connections_.home(); }
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] connection_registry& connections() { return connections_; }
+  /// Returns the time for a request's head, which includes a TLS handshake or a PROXY header.
+  [[nodiscard]] milliseconds head_time(bool is_surplus) const;
   /// Starts an audit of the lane's connections (connection_audit.hpp). Runs on: any thread.
   void request_audit() { audit_.request(); }
 
@@ -71,7 +73,8 @@ class lane_server final : private timer {
   [[nodiscard]] std::string_view date();
 
  private:
-  void begin_proxied(connection& client, std::unique_ptr<tls_filter> tls);
+  void begin_proxied(connection& client, std::unique_ptr<tls_filter> tls,
+                     std::shared_ptr<const void> surplus);
   void on_timer(time_point now) override;
   void stopped_if_empty();
 

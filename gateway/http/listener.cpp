@@ -8,12 +8,10 @@
 #include "gateway/http/socket_address.hpp"
 #include "gateway/http/tls_filter.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <future>
 #include <netinet/in.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -23,28 +21,17 @@
 namespace gossamer::http {
 namespace {
 
-// This many connections beyond the limit still get a 503. Further ones are closed at once.
-constexpr std::size_t turned_away_max = 1'000;
 constexpr int port_tries_max = 16;
 
 void set_flag(int fd, int level, int name, int value) {
   static_cast<void>(::setsockopt(fd, level, name, &value, sizeof value));
 }
 
-// Returns how many connections fit both the limit of open files and `connections_max`, where 0
-// means no limit.
-std::size_t connection_capacity(std::size_t connections_max) {
-  rlimit files{RLIM_INFINITY, RLIM_INFINITY};
-  static_cast<void>(::getrlimit(RLIMIT_NOFILE, &files));
-  const std::size_t usable_count = connections_within(files.rlim_cur);
-  return connections_max == 0 ? usable_count : std::min(usable_count, connections_max);
-}
-
 // Removes a socket file that an earlier process has left, because bind() would fail on it.
 void remove_stale_socket(const socket_address& address, const std::string& path) {
   struct stat file_status{};
   if (::stat(path.c_str(), &file_status) != 0 || !S_ISSOCK(file_status.st_mode)) return;
-  const int probe = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int probe = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (probe < 0) return;
   if (::connect(probe, address.get(), address.size) != 0 && errno == ECONNREFUSED)
     ::unlink(path.c_str());
@@ -122,11 +109,7 @@ result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
 }
 
 listener::listener(server& owner, lane& home, std::shared_ptr<tls_context> tls)
-    : owner_(owner),
-      home_(home),
-      tls_(std::move(tls)),
-      capacity_(connection_capacity(owner.options().connections_max)),
-      loop_(home, *this, owner.options().log) {}
+    : owner_(owner), home_(home), tls_(std::move(tls)), loop_(home, *this, owner.options().log) {}
 
 listener::~listener() {
   close();
@@ -235,48 +218,29 @@ void listener::close() {
   remove_unix_path();
 }
 
-void listener::on_accepted(unique_fd connection, const socket_address& peer) {
-  detached_connection accepted;
-  accepted.fd = std::move(connection);
-  accepted.peer = peer_address::from(peer.get(), peer.size);
-  hand_out(std::move(accepted));
-}
-
 // Runs when accept() fails for lack of descriptors or memory.
 void listener::on_exhausted() {
   owner_.per_lane_.front()->count_accept_pause();
   // Other files have taken the spare descriptors, so the audit aims for fewer connections than are
   // open now, to make a new spare share.
-  const std::size_t kept_count =
-      spare_share(owner_.connection_count()) * (descriptors_per_spare - 1);
-  owner_.audit_connections(std::min(capacity_, kept_count));
+  owner_.audit_connections(spare_share(owner_.connection_count()) * (descriptors_per_spare - 1));
 }
 
-// Passes a connection to a lane. A full server refuses it, unless the audit will close a connection
-// of another account instead.
-void listener::hand_out(detached_connection&& accepted) {
-  const std::size_t count_max = owner_.options().connections_max;
-  const std::size_t open_count = owner_.connection_count();
-  if (open_count >= capacity_) owner_.audit_connections(capacity_);
-  const auto displaces_another = [&] {
-    const account_id largest = owner_.descriptors_.largest;
-    return open_count < count_max + spare_share(count_max) && largest != connection_pool::nobody &&
-           largest != address_account(accepted.peer.bytes());
-  };
-  const bool is_full = count_max != 0 && open_count >= count_max && !displaces_another();
-  if (is_full && (tls_ != nullptr || open_count >= count_max + turned_away_max)) {
-    // Any lane may count the refusal, because the counters of all lanes are added up.
-    owner_.per_lane_.front()->count(refusal::server_full);
-    return;
-  }
+// Passes a connection to a lane, unless the server is too full for it.
+void listener::on_accepted(unique_fd connection, const socket_address& peer) {
+  detached_connection accepted;
+  accepted.fd = std::move(connection);
+  accepted.peer = peer_address::from(peer.get(), peer.size);
+  const admission verdict = owner_.admit(accepted, tls_ != nullptr);
+  if (verdict == admission::close) return;
   // `slot` and `count_token` count the connection until its lane has taken it over.
   auto slot = owner_.place_connection();
   lane& target_lane = *slot.home();
-  auto take_over = [owner = &owner_, is_full, tls = tls_, slot = std::move(slot),
+  auto take_over = [owner = &owner_, verdict, tls = tls_, slot = std::move(slot),
                     count_token = owner_.under_way_,
                     accepted = std::move(accepted)](lane& current_lane) mutable {
     lane_server& part = owner->part_of(current_lane);
-    if (is_full) return part.turn_away(std::move(accepted));
+    if (verdict == admission::turn_away) return part.turn_away(std::move(accepted));
     part.begin(std::move(accepted), tls == nullptr ? nullptr : tls->accept());
   };
   // If the lanes are stopping, the post is refused and the connection closed.

@@ -52,7 +52,6 @@ class listener final : private acceptor::owner {
   [[nodiscard]] result<endpoint> bind_now(const socket_address& address,
                                           const listen_options& settings);
   void accept();
-  void hand_out(detached_connection&& accepted);
   [[nodiscard]] error_code bind_to(const socket_address& address, std::optional<unsigned> mode);
   void remove_unix_path();
   void close();
@@ -60,8 +59,7 @@ class listener final : private acceptor::owner {
   server& owner_;
   lane& home_;
   std::shared_ptr<tls_context> tls_;
-  const std::size_t capacity_;  // With this many connections, the server starts to audit them.
-  unique_fd bound_fd_;          // The socket, until start() gives it to `loop_`.
+  unique_fd bound_fd_;  // The socket, until start() gives it to `loop_`.
   std::function<unsigned()> ticks_for_others_;
   std::function<bool()> bind_again_;  // Set if the address was in use. Returns true on success.
   std::optional<retry_timer> attempts_;
@@ -77,7 +75,7 @@ struct bound_listener {
 
 /// Makes a listener for each address that `settings` stands for, all on the same port. Addresses
 /// that this machine does not have are logged and left out, but at least one must remain. Looks up
-/// names. Runs on: any thread but a lane.
+/// names. Runs on: any thread, but a lane must not look up a name.
 /// Errors: see server::listen.
 [[nodiscard]] result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
                                                                  const listen_options& settings);

@@ -2,16 +2,21 @@
 // connections.
 #include "gateway/http/server.hpp"
 
+#include "gateway/http/descriptor_share.hpp"
 #include "gateway/http/lane_server.hpp"
 #include "gateway/http/listener.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <atomic>
+#include <numeric>
 #include <utility>
 
 namespace gossamer::http {
 namespace {
+
+// This many connections beyond `connections_max` still get a 503. Further ones are closed at once.
+constexpr std::size_t turned_away_max = 1'000;
 
 // Aborts the connections of a lane. If the lane ends first, the destructor closes them.
 class cut_off_delivery final : public delivery {
@@ -33,6 +38,7 @@ server::server(lane_group& lanes, const route_table& routes, server_options opti
   buffers_->bounds = {options_.buffers_soft_bytes, options_.buffers_hard_bytes};
   buffers_->lane_count = lanes_.size();
   buffers_->log = options_.log;
+  descriptors_.capacity = options_.connections_max;
   const auto add = [this](lane& home) {
     per_lane_.push_back(std::make_unique<lane_server>(options_, routes_, log_limiter_, home,
                                                       buffers_, descriptors_));
@@ -115,6 +121,42 @@ connection_registry& server::registry(lane_index index) {
 lane_server& server::part_of(const lane& home) {
   return options_.on_service_lane ? *per_lane_.front()
                                   : *per_lane_[static_cast<std::size_t>(home.index())];
+}
+
+admission server::admit(detached_connection& accepted, bool has_tls) {
+  const std::size_t open_count = connection_count();
+  const std::size_t count_max = options_.connections_max == 0 ? SIZE_MAX : options_.connections_max;
+  const auto number = static_cast<std::uint64_t>(accepted.fd.get());
+  const std::uint64_t files = files_max();
+  const std::uint64_t first_spare = connections_within(files);
+  // A server for operators is among the things that the spare descriptors are kept for.
+  const bool is_spare = number >= first_spare && !options_.on_service_lane;
+  auto fitting_count = fitting_count_.lock();
+  if (is_spare && fitting_count == nullptr) {
+    fitting_count_ = fitting_count = std::make_shared<const std::size_t>(
+        open_count - std::min<std::size_t>(open_count, number - first_spare));
+  }
+  const std::size_t capacity = std::min(count_max, fitting_count ? *fitting_count : SIZE_MAX);
+  if (!is_spare && open_count < capacity) return admission::begin;
+
+  audit_connections(capacity);
+  const account_id largest = descriptors_.largest;
+  // Those who displace others stay, so they leave half of the numbers for single requests.
+  const bool may_stay = open_count < capacity + spare_share(capacity) &&
+                        (!is_spare || number < std::midpoint(first_spare, requests_within(files)));
+  if (may_stay && largest != connection_pool::nobody &&
+      largest != address_account(accepted.peer.bytes()))
+    return admission::begin;
+  if (number < requests_within(files)) {
+    if (open_count < count_max) {
+      accepted.surplus = is_spare ? fitting_count : std::make_shared<const std::size_t>();
+      return admission::begin;
+    }
+    if (!has_tls && open_count - count_max < turned_away_max) return admission::turn_away;
+  }
+  // Any lane may count the refusal, because the counters of all lanes are added up.
+  per_lane_.front()->count(refusal::server_full);
+  return admission::close;
 }
 
 void server::audit_connections(std::size_t capacity) {

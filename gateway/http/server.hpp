@@ -32,6 +32,13 @@ namespace gossamer::http {
 class lane_server;
 class listener;
 
+/// What becomes of a new connection.
+enum class admission : std::uint8_t {
+  begin,      // Call lane_server::begin.
+  turn_away,  // Call lane_server::turn_away.
+  close,      // Close it at once. The refusal is counted already.
+};
+
 class server {
  public:
   /// The lanes may start before or after the server is constructed.
@@ -87,6 +94,12 @@ class server {
   /// Counts this server's connections, including accepted ones that have not reached their lane.
   /// Runs on: the lane that accepts, or any thread after `stop_listening`.
   [[nodiscard]] std::size_t connection_count() const;
+  /// Decides about a new connection. The server is full at `connections_max`, or if the descriptor
+  /// is spare (descriptor_share.hpp). The connection then gets in only if the audit will close one
+  /// of another account. A server that lacks descriptors still takes some *surplus* connections for
+  /// one request each, so that probes, API calls and the polls of its clients get through.
+  /// Runs on: the lane that accepts.
+  [[nodiscard]] admission admit(detached_connection& accepted, bool has_tls);
 
  private:
   friend class listener;
@@ -100,6 +113,9 @@ class server {
   log_limiter log_limiter_;  // Limits the log lines that clients and proxies can provoke.
   const std::shared_ptr<buffer_pool> buffers_ = std::make_shared<buffer_pool>();
   connection_pool descriptors_;
+  // How many connections fit below the spare descriptors. The surplus connections with spare
+  // descriptors own this number, so new clients cannot fill the gaps that they should move into.
+  std::weak_ptr<const std::size_t> fitting_count_;
   std::vector<std::unique_ptr<lane_server>> per_lane_;
   std::vector<std::unique_ptr<listener>> listeners_;
   // Each accepted connection carries a copy of this pointer until it reaches its lane, so the use

@@ -3,6 +3,7 @@
 #include "gateway/routing/disk_files.hpp"
 
 #include "actors/handlers/blocking_pool.hpp"
+#include "gateway/http/descriptor_share.hpp"
 #include "gateway/http/static_files.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -75,10 +76,15 @@ opened_file opened_now(const file_place& place) {
     fd = open_place(index);
   }
   if (fd && ::fstat(fd->get(), &file_status) != 0) fd = last_error();
+  // A download keeps its file open, so it must not take a descriptor that the node needs itself.
+  if (fd && std::cmp_greater_equal(fd->get(), requests_within(files_max())))
+    fd = error_code(EMFILE, boost::system::system_category());
   if (!fd) {
     const int error_number = fd.error().value();
-    if (error_number != ENOENT && error_number != ENOTDIR && error_number != ELOOP &&
-        error_number != ENAMETOOLONG && error_number != ENXIO)
+    if (error_number == EMFILE || error_number == ENFILE)
+      file.failure = error(503);
+    else if (error_number != ENOENT && error_number != ENOTDIR && error_number != ELOOP &&
+             error_number != ENAMETOOLONG && error_number != ENXIO)
       file.failure = error_number == EACCES ? error(403) : error(fd.error());
     return file;
   }

@@ -224,7 +224,8 @@ void front::refuse(waiting_request& pending, engineio::errc reason, std::string_
 
 // Begins a handshake, which may have to wait for the application's `allow_request`.
 void front::handshake(waiting_request& pending) {
-  if (engine_.closing()) return answer(pending, empty_answer(503));
+  if (engine_.closing() || pending.exchange->is_surplus())
+    return answer(pending, empty_answer(503));
   if (!admits_address(pending)) return;
   pending.handshake =
       make_handshake(pending.exchange->req(), static_cast<std::int64_t>(wall_microseconds() / 1000),
@@ -383,6 +384,7 @@ void front::open_websocket(waiting_request& pending) {
 }
 
 void front::join_websocket(waiting_request& pending) {
+  if (pending.exchange->is_surplus()) return answer(pending, empty_answer(503));
   auto request = websocket_request_of(pending);
   if (!request) return;
   if (!owners_.has_owner(*pending.parameters.sid))

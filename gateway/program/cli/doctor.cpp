@@ -27,7 +27,8 @@ namespace {
 
 // An estimate of what a connection costs at rest, with the kernel's part.
 constexpr std::uint64_t connection_bytes = 10'000;
-constexpr std::uint64_t fds_besides_clients = 200;
+constexpr std::uint64_t own_fds_min = 72;
+constexpr std::uint64_t fds_besides_lanes = 24;
 constexpr std::uint64_t fds_of_a_lane = 6;
 constexpr std::uint64_t backlog_wanted = 4096;
 constexpr std::uint64_t outgoing_ports_min = 28'000;
@@ -178,9 +179,9 @@ int examine_config(const std::string& file, std::size_t node_count) {
 
 std::vector<finding> examine(const host_facts& facts) {
   std::vector<finding> findings;
-  const auto own_fds =
-      std::max(fds_besides_clients, fds_of_a_lane * std::min(facts.cores, lane_count_max));
-  const auto fds = std::max(facts.connections + own_fds, http::files_for(facts.connections));
+  const auto own_fds = std::max(
+      own_fds_min, fds_besides_lanes + fds_of_a_lane * std::min(facts.cores, lane_count_max));
+  const auto fds = http::files_for(facts.connections + own_fds);
   if (facts.fds_hard) {
     findings.push_back(
         check(*facts.fds_hard >= fds, fmt::format("{} open files at most", *facts.fds_hard),

@@ -141,10 +141,12 @@ TEST(Doctor, AcceptsOnlyALimitOfOpenFilesUnderWhichTheServerHoldsTheClients) {
     EXPECT_GE(http::connections_within(http::files_for(facts.connections)), facts.connections);
   }
   facts.fds_soft = facts.fds_hard = 20'000;
-  facts.connections = 18'750;
+  facts.connections = 18'750;  // The node's own descriptors would not fit.
+  EXPECT_FALSE(cli::examine(facts).front().good);
+  facts.connections = 18'678;
   EXPECT_TRUE(cli::examine(facts).front().good);
   facts.connections = 100'000;
-  EXPECT_THAT(cli::examine(facts).front().cure, HasSubstr("LimitNOFILE=106667 "));
+  EXPECT_THAT(cli::examine(facts).front().cure, HasSubstr("LimitNOFILE=106744 "));
   facts.fds_soft = facts.fds_hard = 1200;
   facts.connections = 1000;
   EXPECT_TRUE(cli::examine(facts).front().good);

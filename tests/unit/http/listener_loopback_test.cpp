@@ -1,4 +1,5 @@
 // Listeners: ports, exhausted file descriptors, stopping, and the routes and files that they serve.
+#include "gateway/http/descriptor_share.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/http/static_files.hpp"
 #include "gossamer/http/router.hpp"
@@ -16,6 +17,7 @@
 #include <sys/un.h>
 #include <thread>
 #include <unistd.h>
+#include <utility>
 #include <vector>
 
 namespace gossamer::http::test {
@@ -160,6 +162,73 @@ TEST_F(Listener, DoesNotRemoveOtherFiles) {
   EXPECT_EQ(::access(path.c_str(), F_OK), 0);
   ::close(successor);
   ::unlink(path.c_str());
+}
+
+// Plays an application that has many files open, under a low limit.
+class application_files {
+ public:
+  static constexpr std::uint64_t limit = 512;
+
+  application_files() {
+    EXPECT_EQ(::getrlimit(RLIMIT_NOFILE, &old_limit_), 0);
+    const rlimit low{limit, old_limit_.rlim_max};
+    EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &low), 0);
+  }
+  ~application_files() { EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &old_limit_), 0); }
+
+  void fill_up_to(std::uint64_t number) {
+    do {
+      files_.emplace_back(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+    } while (files_.back() && std::cmp_less(files_.back().get(), number));
+  }
+  void close_all() { files_.clear(); }
+
+ private:
+  rlimit old_limit_{};
+  std::vector<unique_fd> files_;
+};
+
+constexpr std::string_view plain_get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
+
+TEST_F(Listener, ServesSingleRequestsWhileItsApplicationLeavesOnlySpareDescriptors) {
+  start(echo);
+  application_files files;
+  files.fill_up_to(connections_within(application_files::limit));
+  client surplus(port);
+  surplus.write(plain_get);
+  const auto single = surplus.read_answer();
+  EXPECT_EQ(single.status(), 200U);
+  EXPECT_EQ(single.field("Connection"), "close");
+
+  files.close_all();
+  surplus.close();
+  while (http->stats().connections() != 0) std::this_thread::yield();
+  on_lane([] {});  // The lane has destroyed the connection.
+  client ordinary(port);
+  for (int i = 0; i < 2; ++i) {
+    ordinary.write(plain_get);
+    EXPECT_EQ(ordinary.read_answer().status(), 200U);
+  }
+}
+
+TEST_F(Listener, KeepsTheLastDescriptorsFreeOfClients) {
+  start(echo);
+  application_files files;
+  files.fill_up_to(requests_within(application_files::limit));
+  client refused(port);
+  static_cast<void>(refused.try_write(plain_get));
+  EXPECT_EQ(refused.read_all(), "");
+  EXPECT_EQ(http->stats().refusals[static_cast<std::size_t>(refusal::server_full)], 1U);
+  EXPECT_EQ(http->stats().accept_pauses, 0U);
+}
+
+TEST_F(Listener, ServesOperatorsFromTheLastDescriptors) {
+  start(echo, {.connections_max = 64, .on_service_lane = true, .log = {}});
+  application_files files;
+  files.fill_up_to(requests_within(application_files::limit));
+  client probe(port);
+  probe.write(plain_get);
+  EXPECT_EQ(probe.read_answer().status(), 200U);
 }
 
 TEST_F(Listener, ResumesAfterFileDescriptorsRanOut) {
