@@ -5,8 +5,11 @@
 
 #include "gateway/control/draining_workers.hpp"
 #include "gateway/control/members_text.hpp"
+#include "gateway/http/listener.hpp"
+#include "runtime/base/aligned_time.hpp"
 #include "runtime/base/log_field.hpp"
 #include "runtime/base/plain_text.hpp"
+#include "runtime/base/small_file.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -17,6 +20,7 @@
 #include <iterator>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utility>
 
 namespace gossamer::control {
 namespace {
@@ -172,6 +176,8 @@ control_socket::control_socket(lane_group& lanes, node::socket_network& network,
   });
 }
 
+control_socket::~control_socket() = default;
+
 void control_socket::add_routes(node::socket_network& network, const view_source& latest_view) {
   routes_.get("/members", [latest_view](const auto& request, auto& response) {
     const auto view = latest_view();
@@ -259,26 +265,57 @@ void control_socket::add_explanations(const view_source& latest_view,
 
 void control_socket::listen(const std::string& folder, const std::string& name,
                             bool is_replacement) {
-  const auto& log = lanes_.options().log;
+  file_ = fmt::format("{}/{}.{}", folder, name, is_single_ ? "single" : "sock");
+  folder_ = folder;
+  has_predecessor_ = is_replacement;
+  open();
+  (void)lanes_.service().post([this](lane& home) { on_timer(home.now()); });
+}
+
+void control_socket::open() {
+  const logger& log = lanes_.options().log;
+  std::optional<std::string> problem = make_private_folder(folder_);
+  if (problem) {
+    *problem += "; set cluster_control_dir";
+  } else {
+    http::listen_options options;
+    options.address = "unix:" + path_.emplace(file_).text();
+    options.unix_mode = only_owner;
+    auto bindings = http::bind_listeners(server_, lanes_.service(), options);
+    if (bindings) {
+      listener_ = std::move(bindings->front().instance);
+      stamp_ = file_stamp(file_);
+      has_predecessor_ = has_warned_ = false;
+      server_.options().log.info("cluster: the control socket is {}", file_);
+      return (void)listener_->start();
+    }
+    if (has_predecessor_ && bindings.error() == boost::system::errc::address_in_use) return;
+    problem = fmt::format("{}: {}", options.address, bindings.error().message());
+  }
+  has_predecessor_ = false;
   // A server without a cluster needs no writable folder, so a failure is no warning there.
-  const log_level level = is_single_ ? log_level::info : log_level::warn;
-  if (const auto problem = make_private_folder(folder)) {
-    return log.write(level, "cluster: no control socket: {}; set cluster_control_dir", *problem);
-  }
-  http::listen_options options;
-  path_.emplace(fmt::format("{}/{}.{}", folder, name, is_single_ ? "single" : "sock"));
-  options.address = "unix:" + path_->text();
-  options.unix_mode = only_owner;
-  options.waits_if_in_use = is_replacement;
-  if (const auto bound = server_.listen(options); !bound) {
-    log.write(level, "cluster: no control socket: {}: {}", options.address,
-              bound.error().message());
-  }
+  if (!std::exchange(has_warned_, true))
+    log.write(is_single_ ? log_level::info : log_level::warn, "cluster: no control socket: {}",
+              *problem);
+}
+
+// A logout or a cleaner may remove the file, and a folder may become writable only later.
+void control_socket::on_timer(time_point now) {
+  lane& home = lanes_.service();
+  if (listener_ && file_stamp(file_) != stamp_) home.dispose(std::move(listener_));
+  if (!listener_) open();
+  home.arm(*this, next_multiple(now, has_predecessor_ ? retry_timer::interval : seconds(1)));
 }
 
 void control_socket::close() {
   constexpr milliseconds timeout{100};
-  server_.stop_listening();
+  std::promise<void> has_ended_repairs;
+  const auto posted = lanes_.service().post([this, &has_ended_repairs] {
+    cancel();
+    has_ended_repairs.set_value();
+  });
+  if (posted == post_result::accepted) has_ended_repairs.get_future().wait();
+  if (listener_) listener_->stop();
   const auto closed = std::make_shared<std::promise<void>>();
   server_.close_connections(timeout, [closed] { closed->set_value(); });
   (void)lanes_.await(closed->get_future(), clock::now() + 5 * timeout);

@@ -30,6 +30,7 @@
 #include "gossamer/http/router.hpp"
 #include "runtime/node/socket_network.hpp"
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -41,7 +42,7 @@ namespace gossamer::control {
 /// other users could replace our files in it.
 [[nodiscard]] std::optional<std::string> make_private_folder(const std::string& folder);
 
-class control_socket {
+class control_socket final : private timer {
  public:
   using view_source = std::function<std::shared_ptr<const node::cluster_view>()>;
   /// One server of the node, with its connection to the cluster.
@@ -58,10 +59,11 @@ class control_socket {
   /// ends.
   control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest_view,
                  const server_source& servers);
+  ~control_socket() override;
 
   /// Listens at `folder/NAME.sock`, and makes the folder if necessary. A failure is only logged,
-  /// because the node works without the socket. A node that replaces another process waits until
-  /// that process has released the socket.
+  /// because the node works without the socket. Until `close`, it tries again each second in which
+  /// the file is not its own. A replacement tries more often, until its predecessor has ended.
   void listen(const std::string& folder, const std::string& name, bool is_replacement);
   void close();
   /// Frees the HTTP server's state on the lane, after `close`. Runs on: the service lane.
@@ -70,12 +72,21 @@ class control_socket {
  private:
   void add_routes(node::socket_network& network, const view_source& latest_view);
   void add_explanations(const view_source& latest_view, const server_source& servers);
+  void open();
+  void on_timer(time_point now) override;
 
   lane_group& lanes_;
   bool is_single_ = true;
-  std::optional<socket_path> path_;
   http::router routes_;
   http::server server_;
+  // From `listen` to `close`, only the service lane uses the members below.
+  std::string folder_;
+  std::string file_;
+  std::optional<socket_path> path_;
+  std::unique_ptr<http::listener> listener_;
+  std::size_t stamp_ = 0;  // The `file_stamp` of the listener's file.
+  bool has_predecessor_ = false;
+  bool has_warned_ = false;
 };
 
 }  // namespace gossamer::control

@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <sys/un.h>
 #include <unistd.h>
@@ -29,5 +30,15 @@ class socket_path {
   unique_fd folder_;
   std::string text_;
 };
+
+/// Returns true if a socket of this network is bound to a path that begins with `prefix`. The
+/// kernel lists a socket even after its file has gone.
+[[nodiscard]] inline bool has_socket_at(const std::string& prefix) {
+  std::ifstream table("/proc/net/unix");
+  for (std::string line; std::getline(table, line);) {
+    if (line.contains(" " + prefix)) return true;
+  }
+  return false;
+}
 
 }  // namespace gossamer::control

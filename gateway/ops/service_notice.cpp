@@ -4,11 +4,11 @@
 
 #include "runtime/base/timeouts.hpp"
 
+#include <cerrno>
 #include <cstddef>
 #include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 #include <utility>
 
 namespace gossamer::ops {
@@ -33,22 +33,31 @@ std::string start_extension_notice() {
                      std::chrono::microseconds(timeouts::start_extension()).count());
 }
 
-bool send_notice(const std::string& socket, const std::string& text) {
+notice_sender::notice_sender(std::string address) : address_(std::move(address)) {
+  (void)connect();
+}
+
+bool notice_sender::connect() {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  if (socket.empty() || socket.size() >= sizeof address.sun_path) return false;
-  socket.copy(address.sun_path, socket.size());
+  if (address_.empty() || address_.size() >= sizeof address.sun_path) return false;
+  address_.copy(address.sun_path, address_.size());
   // The name of an abstract socket begins with a null byte, and must not get a terminating one.
-  const bool is_abstract = socket.front() == '@';
+  const bool is_abstract = address_.front() == '@';
   if (is_abstract) address.sun_path[0] = '\0';
-  const auto size = offsetof(sockaddr_un, sun_path) + socket.size() + (is_abstract ? 0 : 1);
-  const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) return false;
-  const auto sent =
-      ::sendto(fd, text.data(), text.size(), MSG_NOSIGNAL,
-               reinterpret_cast<const sockaddr*>(&address), static_cast<socklen_t>(size));
-  ::close(fd);
-  return sent >= 0;
+  const auto size = offsetof(sockaddr_un, sun_path) + address_.size() + (is_abstract ? 0 : 1);
+  if (!socket_)
+    socket_ = unique_fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  return ::connect(socket_.get(), reinterpret_cast<const sockaddr*>(&address),
+                   static_cast<socklen_t>(size)) == 0;
+}
+
+// A service manager that has restarted has a new socket at the same address.
+bool notice_sender::send(const std::string& text) {
+  const auto send_once = [&] {
+    return ::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL) >= 0;
+  };
+  return has_address() && (send_once() || (errno != EAGAIN && connect() && send_once()));
 }
 
 }  // namespace gossamer::ops

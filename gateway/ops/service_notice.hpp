@@ -10,6 +10,8 @@
 //     X_GOSSAMER_LOST=1          the stop has lost state of which no other node had a copy
 #pragma once
 
+#include "runtime/base/unique_fd.hpp"
+
 #include <cstddef>
 #include <string>
 
@@ -40,9 +42,23 @@ class service_notices {
 
 [[nodiscard]] std::string start_extension_notice();
 
-/// Sends the text as a datagram to a Unix socket, without blocking. Returns false if the socket
-/// does not exist or is full. A notice with READY or STOPPING must then be sent again.
-/// Runs on: any thread.
-[[nodiscard]] bool send_notice(const std::string& socket, const std::string& text);
+/// Sends notices to the supervisor's Unix socket. It connects at once and stays connected, so a
+/// notice needs neither a new descriptor nor the socket's file. Runs on: one thread at a time.
+class notice_sender {
+ public:
+  /// `address` is a path, an abstract name after `@`, or empty if there is no supervisor.
+  explicit notice_sender(std::string address);
+
+  [[nodiscard]] bool has_address() const { return !address_.empty(); }
+  /// Never blocks. Returns false if the socket does not exist or is full. A notice with READY or
+  /// STOPPING must then be sent again.
+  [[nodiscard]] bool send(const std::string& text);
+
+ private:
+  bool connect();
+
+  std::string address_;
+  unique_fd socket_;
+};
 
 }  // namespace gossamer::ops

@@ -21,7 +21,7 @@ add_library(gossamer_config STATIC
   cli/control_client.cpp cli/doctor_config.cpp cli/init_command.cpp cli/key_command.cpp cli/token_command.cpp cli/trace_command.cpp
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
   config/hidden_text.cpp config/option_topics.cpp config/program_log.cpp config/secret_files.cpp config/state_folder.cpp
-  supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
+  supervisor/fleet.cpp supervisor/held_files.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
   supervisor/program_check.cpp supervisor/screen.cpp supervisor/supervisor.cpp
   cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)
 set_target_properties(gossamer_config PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

@@ -19,7 +19,8 @@ supervisor_notifier::supervisor_notifier(const notify_options& settings, const s
       cluster_(cluster),
       ready_(ready),
       delayed_(delayed),
-      session_count_(std::move(session_count)) {}
+      session_count_(std::move(session_count)),
+      sender_(settings.socket) {}
 
 ops::process_state supervisor_notifier::process_state() const {
   ops::process_state state{ready_.not_ready(), ready_.is_stopping()};
@@ -42,8 +43,7 @@ void supervisor_notifier::notify() {
   const std::lock_guard lock(mutex_);
   if (!has_started_) return;
   auto next_notices = notices_;
-  if (ops::send_notice(settings_.socket, next_notices.next(process_state())))
-    notices_ = next_notices;
+  if (sender_.send(next_notices.next(process_state()))) notices_ = next_notices;
 }
 
 void supervisor_notifier::start() {

@@ -51,6 +51,7 @@ class supervisor_notifier {
   const std::function<std::size_t()> session_count_;
   std::atomic<bool> has_lost_copies_{false};
   std::mutex mutex_;  // It guards the members below.
+  ops::notice_sender sender_;
   ops::service_notices notices_;
   bool has_started_ = false;
 };

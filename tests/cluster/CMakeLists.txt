@@ -47,6 +47,7 @@ gossamer_threads(cluster_join_then_request)
 gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENVIRONMENT ${server} TIER extended ${several_nodes})
 gossamer_split_suite(cluster_launch EXTENDED roll killed hangs members_min
   COMMAND node launch.mjs ENVIRONMENT ${program} ${examples} ${several_nodes})
+gossamer_suite(cluster_removed_folder COMMAND ${node_test} removed_folder.test.mjs ENVIRONMENT ${program} TIER extended ${several_nodes})
 set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
 gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_place kill kill_in_roll rebalance silent_member
   silent_source COMMAND node handover.mjs ENVIRONMENT ${moving} ${several_nodes})

@@ -4,13 +4,13 @@
 // join.
 #include "gateway/program/cli/cluster_command.hpp"
 
-#include "gateway/cluster/secret.hpp"
 #include "gateway/control/control_socket.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/cli/command_line.hpp"
 #include "gateway/program/cli/node_commands.hpp"
 #include "gateway/program/config/program_log.hpp"
+#include "gateway/program/supervisor/held_files.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "gateway/program/supervisor/launch_settings.hpp"
 #include "gateway/program/supervisor/screen.hpp"
@@ -146,7 +146,7 @@ void make_folders(const launch_options& options, const std::string& control) {
 }
 
 supervisor::node_ports choose_ports(const launch_options& options,
-                                    const supervisor::reservations& reserved_ports) {
+                                    supervisor::reservations& reserved_ports) {
   const auto ports_from = [&](const std::string& host, std::uint16_t chosen_port,
                               std::uint16_t usual_port) {
     return value_of(supervisor::free_ports(host, chosen_port != 0 ? chosen_port : usual_port,
@@ -211,18 +211,21 @@ std::string address_of_host(const std::string& host, const char* flag) {
   });
 }
 
-void choose_secret(launch_options& options, const std::string& folder) {
+/// Returns the secret if it is made here. It must live as long as nodes start.
+std::optional<supervisor::made_secret> choose_secret(launch_options& options,
+                                                     const std::string& folder) {
+  std::optional<supervisor::made_secret> secret;
   if (!options.secret_file.empty()) {
     if (const auto problem = supervisor::check_secret_file(options.secret_file)) {
       throw std::runtime_error(problem->text);
     }
     // A program of one's own cannot be asked to check its files.
-    if (const auto fault = utf16_fault_of(options.secret_file)) throw std::runtime_error(*fault);
+    if (const auto text = read_plain_file(options.secret_file); !text && text.error().is_utf16)
+      throw std::runtime_error(text.error().text);
   } else if (!options.has_secret) {
-    const auto file = detail::own_secret_file(folder);
-    if (!file) throw std::runtime_error(file.error().text);
-    options.secret_file = *file;
+    options.secret_file = secret.emplace(folder).path();
   }
+  return secret;
 }
 
 // The ports may be those of running nodes, so they are not tried.
@@ -230,7 +233,7 @@ int check(launch_options options) {
   const auto folder = options.control_dir.empty() ? control_folder() : options.control_dir;
   make_folders(options, folder);
   print_warnings(options);
-  choose_secret(options, folder);
+  const auto secret = choose_secret(options, folder);
   if (options.name.empty()) options.name = "node";
   const supervisor::node_ports ports{{options.cluster_port}, {options.ops_port}};
   if (const auto problem = supervisor::check_program(options, ports, folder))
@@ -242,7 +245,7 @@ int launch(launch_options options, bool has_tls) {
   const auto folder = options.control_dir.empty() ? control_folder() : options.control_dir;
   make_folders(options, folder);
   open_standard_streams();
-  const supervisor::reservations reserved_ports(folder);
+  supervisor::reservations reserved_ports(folder);
   if (!options.removal_notice.empty()) (void)reserved_ports.take_notice(options.removal_notice);
   if (options.name.empty()) {
     const bool is_taken =
@@ -278,8 +281,9 @@ int launch(launch_options options, bool has_tls) {
                     options.label));
   }
   print_warnings(options);
-  choose_secret(options, folder);
-  return supervisor::supervisor(options, ports, std::move(listener), url, folder).run();
+  auto secret = choose_secret(options, folder);
+  return supervisor::supervisor(options, ports, std::move(listener), url, folder, std::move(secret))
+      .run();
 }
 
 void add_flags(CLI::App& app, launch_options& options) {

@@ -3,11 +3,11 @@
 
 #include "gateway/http/socket_address.hpp"
 #include "runtime/base/unique_fd.hpp"
+#include "runtime/lanes/socket_address.hpp"
 #include "runtime/membership/record.hpp"
 
 #include <cerrno>
 #include <cstring>
-#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -20,8 +20,6 @@ namespace gossamer::supervisor {
 namespace {
 
 using config::problem;
-
-constexpr mode_t only_owner = 0600;
 
 std::string address_text(const std::string& host, std::uint16_t port) {
   const bool is_v6 = host.contains(':');
@@ -102,6 +100,7 @@ std::vector<variable> environment_of(const launch_options& options, const node_p
       {"GOSSAMER_CLUSTER_CONTROL_DIR", control_folder},
       {"GOSSAMER_OPS_LISTEN",
        options.serves_ops ? address_text(options.ops_host, ports.ops[node]) : ""},
+      {"GOSSAMER_INTERNAL_MEMORY_SHARES", std::to_string(ports.cluster.size())},
       {"GOSSAMER_DRAIN_TIME", std::to_string(options.drain_time)}};
   if (!options.secret_file.empty())
     variables.push_back({"GOSSAMER_CLUSTER_SECRET_FILE", options.secret_file});
@@ -121,29 +120,29 @@ variable spare_address_of(const launch_options& options, std::size_t process) {
   return {"GOSSAMER_CLUSTER_SPARE_LISTEN", address_text(options.cluster_host, port)};
 }
 
-reservations::reservations(const std::string& folder)
-    : file_(::open((folder + "/reserved").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, only_owner)) {}
-
-// A reservation is a lock on one byte of the file, which need not exist. The kernel drops the lock
-// when the process ends.
-bool reservations::take(std::uint16_t number, const std::string& host) const {
-  const std::size_t range = host == "127.0.0.1" ? 0 : std::hash<std::string>()(host) % INT32_MAX;
-  struct flock lock{};
-  lock.l_type = F_WRLCK;
-  lock.l_whence = SEEK_SET;
-  lock.l_start = static_cast<off_t>(range << 16U | number);
-  lock.l_len = 1;
-  return !file_ || ::fcntl(file_.get(), F_OFD_SETLK, &lock) == 0;
+reservations::reservations(const std::string& folder) {
+  std::error_code ignored;
+  folder_ = std::filesystem::weakly_canonical(std::filesystem::path(folder) / "", ignored) / "";
 }
 
-bool reservations::take_notice(const std::string& text) const {
+// A reservation is an abstract socket. No cleaner can remove it, and it ends with the process.
+bool reservations::take(std::uint16_t number, const std::string& host) {
+  const auto name = socket_address::abstract(fmt::format(
+      "gossamer-{}/{:x}/{}", ::geteuid(), std::hash<std::string>()(folder_ + host), number));
+  unique_fd holder(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (::bind(holder.get(), name.get(), name.size) != 0) return errno != EADDRINUSE;
+  sockets_.push_back(std::move(holder));
+  return true;
+}
+
+bool reservations::take_notice(const std::string& text) {
   std::error_code ignored;
   return take(0, std::filesystem::current_path(ignored).string() + "\n" + text);
 }
 
 config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host, std::uint16_t first,
                                                        std::size_t count, bool is_exact,
-                                                       const reservations* reserved_ports) {
+                                                       reservations* reserved_ports) {
   std::vector<std::uint16_t> ports;
   for (int port = first; port <= UINT16_MAX && ports.size() < count; ++port) {
     const auto candidate = static_cast<std::uint16_t>(port);

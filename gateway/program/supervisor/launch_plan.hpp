@@ -108,23 +108,26 @@ struct node_ports {
 /// ends. So a cluster that starts does not take the port of a node that is just restarting.
 class reservations {
  public:
-  /// `folder` is private to this user.
+  /// Only processes with the same control folder compete. No file is made there.
   explicit reservations(const std::string& folder);
   /// Reserves a number on an address. Returns false if another process has reserved it there.
-  [[nodiscard]] bool take(std::uint16_t number, const std::string& host = "127.0.0.1") const;
+  [[nodiscard]] bool take(std::uint16_t number, const std::string& host = "127.0.0.1");
   /// Reserves the printing of a notice. Returns false if a running process with the same working
   /// folder has reserved it, as the supervisor or another worker of the same application has.
-  [[nodiscard]] bool take_notice(const std::string& text) const;
+  [[nodiscard]] bool take_notice(const std::string& text);
 
  private:
-  unique_fd file_;
+  std::string folder_;
+  std::vector<unique_fd> sockets_;
 };
 
 /// Returns `count` ports that are free for TCP and UDP on this address, from `first` on.
 /// Errors: a sentence for the operator. With `is_exact`, a port that is in use is an error.
-[[nodiscard]] config::checked<std::vector<std::uint16_t>> free_ports(
-    const std::string& host, std::uint16_t first, std::size_t count, bool is_exact,
-    const reservations* reserved_ports);
+[[nodiscard]] config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host,
+                                                                     std::uint16_t first,
+                                                                     std::size_t count,
+                                                                     bool is_exact,
+                                                                     reservations* reserved_ports);
 /// Returns a problem if the file is missing, its group may write it, or other users may use it.
 [[nodiscard]] std::optional<config::problem> check_secret_file(const std::string& path);
 

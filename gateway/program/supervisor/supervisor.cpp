@@ -2,7 +2,7 @@
 // to the state machine `core_`, and forks and signals processes as that decides.
 #include "gateway/program/supervisor/supervisor.hpp"
 
-#include "gateway/ops/service_notice.hpp"
+#include "gateway/server/environment.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,8 +18,6 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <system_error>
 #include <unistd.h>
@@ -35,31 +33,11 @@ constexpr duration pause_before_whole = milliseconds(100);
 constexpr duration seeds_answer_in = seconds(10);
 constexpr std::size_t line_max = std::size_t{16} << 10U;  // A longer line is printed in parts.
 
-unique_fd checked(int fd, const std::string& subject) {
-  if (fd < 0) throw std::system_error(errno, std::system_category(), subject);
-  return unique_fd(fd);
-}
-
 sigset_t watched_signals() {
   sigset_t set;
   sigemptyset(&set);
   for (const int number : {SIGCHLD, SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, number);
   return set;
-}
-
-unique_fd notice_socket(const std::string& path) {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  if (path.size() >= sizeof address.sun_path) {
-    throw std::runtime_error(fmt::format("{}: this path is too long for a socket", path));
-  }
-  path.copy(address.sun_path, path.size());
-  auto fd = checked(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), path);
-  (void)::unlink(path.c_str());
-  if (::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    throw std::system_error(errno, std::system_category(), path);
-  }
-  return fd;
 }
 
 /// Returns the environment of this process with these changes. It leaves out the variables that
@@ -110,7 +88,8 @@ std::optional<std::string> check_program(const launch_options& options, const no
 }
 
 supervisor::supervisor(const launch_options& options, const node_ports& ports, unique_fd listener,
-                       std::string url, const std::string& folder)
+                       std::string url, const std::string& folder,
+                       std::optional<made_secret> secret)
     : core_(settings_of(options)),
       program_(options.program),
       is_gossamer_(options.is_gossamer),
@@ -119,36 +98,27 @@ supervisor::supervisor(const launch_options& options, const node_ports& ports, u
       url_(std::move(url)),
       has_seeds_(!options.join.empty()),
       has_join_time_(options.has_join_time),
-      folder_(fmt::format("{}/supervisor-{}", folder, ::getpid())),
-      processes_(2 * options.nodes),
-      screen_(options.logs_json) {
-  if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    throw std::system_error(errno, std::system_category(), folder_);
-  }
-  for (std::size_t i = 0; i < processes_.size(); ++i) {
-    process& child = processes_[i];
+      leave_time_ms_(options.leave_time),
+      secret_(std::move(secret)),
+      screen_(options.logs_json),
+      manager_(detail::environment_value("NOTIFY_SOCKET").value_or("")) {
+  for (std::size_t i = 0; i < 2 * options.nodes; ++i) {
+    process& child = processes_.emplace_back(folder);
     child.spare_address = spare_address_of(options, i);
-    child.notify_path.emplace(fmt::format("{}/{}", folder_, i + 1));
-    child.notify = notice_socket(child.notify_path->text());
     auto variables = environment_of(options, ports, i % options.nodes, folder);
-    variables.push_back({"NOTIFY_SOCKET", child.notify_path->text()});
+    variables.push_back({"NOTIFY_SOCKET", child.notices.address()});
     variables.push_back({"LISTEN_FDS", "1"});
     if (options.watchdog != 0)
       variables.push_back({"WATCHDOG_USEC", fmt::format("{}000", options.watchdog)});
     child.environment = environment_with(variables);
   }
-  if (const char* manager = std::getenv("NOTIFY_SOCKET")) manager_ = manager;
   const auto set = watched_signals();
   sigprocmask(SIG_BLOCK, &set, nullptr);
   // The parent process may have ignored these signals, and exec keeps that setting.
   for (const int number : {SIGCHLD, SIGTERM, SIGINT, SIGHUP}) (void)std::signal(number, SIG_DFL);
   (void)std::signal(SIGPIPE, SIG_IGN);
-  signals_ = checked(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK), "signals");
-}
-
-supervisor::~supervisor() {
-  for (const process& child : processes_) (void)::unlink(child.notify_path->text().c_str());
-  (void)::rmdir(folder_.c_str());
+  signals_ = unique_fd(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
+  if (!signals_) throw std::system_error(errno, std::system_category(), "signals");
 }
 
 int supervisor::run() {
@@ -157,7 +127,7 @@ int supervisor::run() {
     show();
     std::vector<pollfd> fds{{signals_.get(), POLLIN, 0}};
     for (const process& child : processes_) {
-      fds.push_back({child.notify.get(), POLLIN, 0});
+      fds.push_back({child.notices.fd(), POLLIN, 0});
       fds.push_back({child.output.get(), POLLIN, 0});  // `poll` ignores a negative descriptor.
     }
     if (screen_.has_unwritten()) fds.push_back({STDOUT_FILENO, POLLOUT, 0});
@@ -169,6 +139,7 @@ int supervisor::run() {
       read_notices(i);
       if (fds[2 * i + 2].revents != 0) read_output(i);
     }
+    if (clock::now() >= repair_at_) repair_secret();
     read_signals();
     if (!exit_code_) execute(core_.tick(clock::now()));
     if (clock::now() >= say_whole_at_) {
@@ -235,6 +206,7 @@ void supervisor::start_check() {
 
 bool supervisor::start_process(std::size_t number) {
   process& child = processes_[number];
+  repair_secret();  // The operator may have just changed it.
   std::array<int, 2> pipe{};
   read_output(number);  // This prints the last lines of the previous process.
   child.output = unique_fd();
@@ -277,6 +249,7 @@ void supervisor::exec_node(const process& child, int output, pid_t parent) const
   if ((is_in_place ? ::fcntl(passed_fd, F_SETFD, 0) : ::dup2(listener_.get(), passed_fd)) < 0) {
     give_up("a node");
   }
+  child.notices.pass_on();
   auto environment = child.environment;
   environment.push_back(fmt::format("LISTEN_PID={}", ::getpid()));
   if (child.is_beside)
@@ -312,6 +285,16 @@ void supervisor::reap() {
   }
 }
 
+void supervisor::repair_secret() {
+  repair_at_ = clock::now() + made_secret::repair_interval;
+  const auto problem = secret_ ? secret_->repair() : std::nullopt;
+  if (problem && !has_warned_of_secret_) {
+    screen_.print(log_level::warn,
+                  "warning: these nodes keep their secret, but cannot share it: " + *problem);
+  }
+  has_warned_of_secret_ = problem.has_value();
+}
+
 // -- what arrives ---------------------------------------------------------------------------------
 
 void supervisor::read_signals() {
@@ -320,7 +303,15 @@ void supervisor::read_signals() {
     switch (info.ssi_signo) {
       case SIGCHLD: reap(); break;
       case SIGHUP: execute(core_.roll(clock::now())); break;
-      default: notify_state("STOPPING=1\n"); execute(core_.stop(clock::now()));
+      default:
+        if (!core_.is_stopping()) {  // deploy/cluster/agent.sh waits this long.
+          screen_.print(
+              log_level::info,
+              fmt::format("the nodes stop, within {} s",
+                          std::chrono::ceil<seconds>(milliseconds(leave_time_ms_)).count()));
+        }
+        notify_state("STOPPING=1\n");
+        execute(core_.stop(clock::now()));
     }
   }
 }
@@ -328,7 +319,7 @@ void supervisor::read_signals() {
 void supervisor::read_notices(std::size_t number) {
   std::array<char, 4096> data{};
   for (ssize_t size = 0;
-       (size = ::recv(processes_[number].notify.get(), data.data(), data.size(), 0)) >= 0;) {
+       (size = ::recv(processes_[number].notices.fd(), data.data(), data.size(), 0)) >= 0;) {
     execute(core_.on_notice(number, {data.data(), static_cast<std::size_t>(size)}, clock::now()));
   }
 }
@@ -368,16 +359,16 @@ void supervisor::read_output(std::size_t number) {
 // -- what people and systemd see ------------------------------------------------------------------
 
 void supervisor::notify_state(std::string notice) {
-  unsent_state_ = ops::send_notice(manager_, notice) ? std::string() : std::move(notice);
+  unsent_state_ = manager_.send(notice) ? std::string() : std::move(notice);
 }
 
 void supervisor::notify_manager() {
-  if (manager_.empty()) return;
+  if (!manager_.has_address()) return;
   if (!unsent_state_.empty()) notify_state(unsent_state_);
   // The service manager must not time out the start. The supervisor watches the deadlines of
   // starting nodes itself, and extends them while replicated state arrives.
   if (!core_.has_been_whole() && !core_.is_stopping())
-    (void)ops::send_notice(manager_, ops::start_extension_notice());
+    (void)manager_.send(ops::start_extension_notice());
   const auto nodes = core_.nodes();
   std::size_t clients = 0;
   std::size_t up_count = 0;
@@ -385,9 +376,8 @@ void supervisor::notify_manager() {
     clients += child.clients;
     up_count += child.state == phase::up ? 1 : 0;
   }
-  (void)ops::send_notice(
-      manager_, fmt::format("WATCHDOG=1\nSTATUS={} of {} nodes are up, {} clients\n", up_count,
-                            nodes.size(), clients));
+  (void)manager_.send(fmt::format("WATCHDOG=1\nSTATUS={} of {} nodes are up, {} clients\n",
+                                  up_count, nodes.size(), clients));
 }
 
 void supervisor::warn_if_alone() {

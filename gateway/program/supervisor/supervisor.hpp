@@ -2,14 +2,15 @@
 // decides: it starts processes, passes their output on, and reads their sd_notify(3) notices.
 //
 //     listening socket ----> fd 3 of each node
-//     node1/notify <-------- NOTIFY_SOCKET
+//     notice socket <------- NOTIFY_SOCKET
 //     stdout, stderr <------ pipes; each line is printed with the name of its node
 //
 // Runs on: the only thread of the process. The kernel kills the nodes if that thread ends.
 #pragma once
 
-#include "gateway/control/socket_path.hpp"
+#include "gateway/ops/service_notice.hpp"
 #include "gateway/program/supervisor/fleet.hpp"
+#include "gateway/program/supervisor/held_files.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "gateway/program/supervisor/program_check.hpp"
 #include "gateway/program/supervisor/screen.hpp"
@@ -29,12 +30,10 @@ namespace gossamer::supervisor {
 
 class supervisor {
  public:
-  /// `folder` is private to this user. `url` is what clients connect to.
+  /// `folder` is private to this user. `url` is what clients connect to. `secret` is empty if the
+  /// operator has given one.
   supervisor(const launch_options& options, const node_ports& ports, unique_fd listener,
-             std::string url, const std::string& folder);
-  supervisor(const supervisor&) = delete;
-  supervisor& operator=(const supervisor&) = delete;
-  ~supervisor();
+             std::string url, const std::string& folder, std::optional<made_secret> secret);
 
   /// Returns the exit code when all nodes have ended: after SIGTERM or SIGINT, or a failure.
   /// SIGHUP replaces the nodes.
@@ -42,11 +41,12 @@ class supervisor {
 
  private:
   struct process {
+    explicit process(const std::string& folder) : notices(folder) {}
+
+    notice_socket notices;
     std::vector<std::string> environment;
     variable spare_address;
     bool is_beside = false;
-    std::optional<control::socket_path> notify_path;
-    unique_fd notify;
     pid_t pid = 0;  // The pid is 0 while the process does not run.
     unique_fd output;
     std::string unfinished_line;
@@ -62,6 +62,7 @@ class supervisor {
   void read_output(std::size_t number);
   void read_signals();
   void reap();
+  void repair_secret();
   void notify_state(std::string notice);
   void notify_manager();
   void warn_if_alone();
@@ -76,15 +77,17 @@ class supervisor {
   const std::string url_;
   const bool has_seeds_;
   const bool has_join_time_;
-  std::string folder_;
+  const int leave_time_ms_;
+  std::optional<made_secret> secret_;
+  time_point repair_at_{};
+  bool has_warned_of_secret_ = false;
   std::vector<process> processes_;  // Each node has two processes, which alternate.
   unique_fd signals_;
   screen screen_;
   time_point wake_{};
   std::optional<int> exit_code_;
-  /// The NOTIFY_SOCKET of this process's own service manager, such as systemd.
-  std::string manager_;
-  std::string unsent_state_;  // The latest change of state, while the manager's socket is full.
+  ops::notice_sender manager_;  // It reaches the service manager of this process, such as systemd.
+  std::string unsent_state_;    // The latest change of state, while the manager's socket is full.
   bool was_whole_ = false;
   /// When to print that all nodes are up.
   time_point say_whole_at_ = time_point::max();

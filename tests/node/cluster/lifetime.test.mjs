@@ -440,6 +440,25 @@ describe('the life of the child', concurrently, () => {
     }));
   }
 
+  it('while others can change the folder of the workers, new workers join without it', staged(async (stage) => {
+    const deployment = await Deployment.withWorkers(stage, 2);
+    const { workers } = deployment;
+    const clients = await deployment.spread(workers);
+    const name = `gossamer-workers-${process.geteuid()}`;
+    const group = fs.readdirSync(`${stage.folder}/${name}`).find((entry) => entry !== 'lock');
+    const memberCount = (parent) => fs.globSync(`${parent}/${name}/${group}/member-*`).length;
+    fs.chmodSync(`${stage.folder}/${name}`, 0o777);
+    await waitFor(() => memberCount('/dev/shm') === 2, 'the members in /dev/shm');
+    workers.push(await deployment.forkServing());
+    await united(workers);
+    fs.chmodSync(`${stage.folder}/${name}`, 0o700);
+    workers.push(await deployment.forkServing());
+    await united(workers);
+    clients.push(...await Promise.all(workers.slice(2).map((worker) => deployment.connect(worker))));
+    await assertBroadcasts(workers, clients);
+    await assertRequests(workers, clients);
+  }));
+
   // During a reload, workers of release 0.8 and of this one must find each other.
   itOnGossamer('a listening server has the folder that it has in release 0.8', staged(async (stage) => {
     const deployment = await Deployment.withWorkers(stage, 2);

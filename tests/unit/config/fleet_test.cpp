@@ -554,14 +554,15 @@ TEST(LaunchPlan, TwoClustersGetOtherPorts) {
   std::optional<reservations> one(folder);
   const auto its = ports_of(free_ports("127.0.0.1", 21'000, 2, false, &*one));
   {
-    const reservations other(folder);
+    ASSERT_EQ(::rmdir(folder.c_str()), 0) << "as a cleaner does";
+    reservations other(folder + "/");
     const auto others = ports_of(free_ports("127.0.0.1", 21'000, 2, false, &other));
     EXPECT_GT(others.front(), its.back()) << "although nobody has bound them yet";
     EXPECT_TRUE(std::holds_alternative<config::problem>(
         free_ports("127.0.0.1", its.front(), 1, true, &other)));
   }
   one.reset();  // as when the process ends
-  const reservations later(folder);
+  reservations later(folder);
   EXPECT_EQ(ports_of(free_ports("127.0.0.1", its.front(), 2, false, &later)), its);
 }
 
@@ -574,6 +575,7 @@ TEST(LaunchPlan, GivesEachNodeItsNameItsPortsAndTheOthers) {
   how.node_ports = 3001;
   const auto all = environment_of(how, {{7001, 7002, 7003}, {9001, 9002, 9003}}, 1, "/run/x");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_NAME"), "node2@10.0.0.5:7002");
+  EXPECT_EQ(value_in(all, "GOSSAMER_INTERNAL_MEMORY_SHARES"), "3");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_LISTEN"), "10.0.0.5:7002");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_JOIN"), "10.0.0.6,10.0.0.5:7001,10.0.0.5:7003");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_SECRET_FILE"), "/etc/secret");

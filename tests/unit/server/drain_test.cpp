@@ -252,10 +252,56 @@ TEST_F(Notices, SayThatAServerIsReadyAndThatItStops) {
 
 TEST_F(Notices, SayAgainWhatAFullSocketHasLost) {
   int waiting = 0;
-  while (waiting < 100'000 && ops::send_notice("@" + name_, "of another process")) ++waiting;
+  while (waiting < 100'000 && ops::notice_sender("@" + name_).send("of another process")) ++waiting;
   server_.listen();
   for (char byte = 0; waiting > 0; --waiting) ASSERT_EQ(::recv(manager_.get(), &byte, 1, 0), 1);
   EXPECT_THAT(next_with("\n"), StartsWith("READY=1\n"));
+}
+
+class NoticeSender : public ::testing::Test {
+ protected:
+  ~NoticeSender() override { (void)::unlink(path_.c_str()); }
+
+  void start_manager() {
+    manager_ = unique_fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    sockaddr_un address{AF_UNIX, {}};
+    path_.copy(address.sun_path, sizeof address.sun_path - 1);
+    (void)::unlink(path_.c_str());
+    ASSERT_EQ(::bind(manager_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address),
+              0);
+  }
+  [[nodiscard]] char received() const {
+    char byte = 0;
+    (void)::recv(manager_.get(), &byte, 1, 0);
+    return byte;
+  }
+
+  const std::string path_ = ::testing::TempDir() + "notices-" + std::to_string(::getpid());
+  unique_fd manager_;
+};
+
+TEST_F(NoticeSender, NeedsNeitherTheFileNorANewDescriptor) {
+  start_manager();
+  ops::notice_sender sender(path_);
+  ASSERT_EQ(::unlink(path_.c_str()), 0);
+  rlimit limit{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &limit), 0);
+  const rlimit no_descriptors{0, limit.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &no_descriptors), 0);
+  const bool is_sent = sender.send("a");
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &limit), 0);
+  EXPECT_TRUE(is_sent);
+  EXPECT_EQ(received(), 'a');
+}
+
+TEST_F(NoticeSender, FindsAManagerThatStartsLaterOrAgain) {
+  ops::notice_sender sender(path_);
+  EXPECT_FALSE(sender.send("a"));
+  for (int start = 0; start < 2; ++start) {
+    start_manager();
+    EXPECT_TRUE(sender.send("b"));
+    EXPECT_EQ(received(), 'b');
+  }
 }
 
 }  // namespace
