@@ -11,7 +11,7 @@ log=$state/log
 open_log=$log
 start_time=90
 roll_time=600
-end_time=275  # This covers a drain_delay of 120 s and the longest handover.
+end_time=275  # This covers a drain_delay of 120 s and the longest handover. A supervisor may log that it needs longer.
 step_time=720  # This covers a node that receives its copies for 10 minutes.
 silence_time=30  # The lock ends when its operator has been silent for this long.
 # The supervisor logs these words at each step of a start or a roll. It gives up by itself on a node that makes no progress.
@@ -28,11 +28,20 @@ refuse() {
   exit 1
 }
 
-# Prints the supervisor's pid, which its own folder has too. Another process may have that number now.
+# write_whole FILE: writes the standard input, and leaves the file as it is if the disk is full.
+write_whole() {
+  (umask 077 && cat > "$1.new") && mv "$1.new" "$1" && return 0
+  rm -f "$1.new"
+  refuse "cannot write $1"
+}
+
+# Prints the pids in the names of the supervisors' sockets. The kernel lists those even if their folder has gone.
+pids_of_sockets() { grep -aF -e " $state/run/" -e ' /proc/' /proc/net/unix | sed -n 's|.*/supervisor-\([0-9]*\).*|\1|p' | sort -u || true; }
+
+# Prints the supervisor's pid. Another process may have that number now.
 pid_of() {
   local pid
-  for pid in "$(cat "$state/pid" 2> /dev/null)" "$state"/run/supervisor-*; do
-    pid=${pid##*-}
+  for pid in "$(cat "$state/pid" 2> /dev/null)" $(pids_of_sockets); do
     if ! grep -qzx cluster "/proc/${pid:-0}/cmdline" 2> /dev/null || ! kill -0 "$pid" 2> /dev/null; then continue; fi
     if [[ ! -r /proc/$pid/environ ]] || grep -qzxF "RUNTIME_DIRECTORY=$state/run" "/proc/$pid/environ"; then echo "$pid" && return; fi
   done
@@ -56,14 +65,15 @@ read_supervisor() {
 follow_log() { if [[ -f /proc/$pid/fd/1 ]]; then exec 7< "/proc/$pid/fd/1" && open_log=/dev/fd/7; fi; }
 log_size() { stat -L -c %s "$open_log" 2> /dev/null || echo 0; }
 log_after() { tail -c "+$(($1 > $(log_size) ? 1 : $1 + 1))" "$open_log" | tr -d '\0'; }
+# The nodes' lines may quote what a client has sent.
+own_lines() { grep -av '^[^ ]* | \|,"node":"[^"]*"}$'; }
 
 # wait_for SECONDS OFFSET GOOD BAD RUNS...: 0 if the supervisor logs GOOD after the offset, 1 if it logs BAD, or the time is over, or the
 # command RUNS fails because the process has ended. Each step of the supervisor extends the time.
 wait_for() {
   local until=$((SECONDS + $1)) news count seen=0
   while [[ $SECONDS -lt $until ]]; do
-    # The nodes' lines may quote what a client has sent.
-    news=$(log_after "$2" | grep -av '^[^ ]* | \|,"node":"[^"]*"}$') || true
+    news=$(log_after "$2" | own_lines) || true
     if grep -aq "$3" <<< "$news"; then return 0; fi
     if grep -aq "$4" <<< "$news" || ! "${@:5}" &> /dev/null; then break; fi
     count=$(grep -ac "$steps" <<< "$news") || true
@@ -219,7 +229,7 @@ do_change_keys() {
   done
 }
 
-write_secret() { (umask 077 && printf '%s\n' "$secret" > "$state/secret.new" && mv "$state/secret.new" "$state/secret"); }
+write_secret() { printf '%s\n' "$secret" | write_whole "$state/secret"; }
 
 do_store_secret() {
   write_secret
@@ -287,16 +297,18 @@ do_roll() {
 }
 
 do_down() {
-  local offset deadline=$((SECONDS + end_time))
+  local offset leave_time began=$SECONDS
   pid=$(pid_of) || { tell note "was down already" && exit 0; }
   follow_log
   offset=$(log_size)
   kill -TERM "$pid"
   kill -CONT "$pid" 2> /dev/null || true
-  while pid_of > /dev/null && ((SECONDS < deadline)); do sleep 0.2; done
+  while pid_of > /dev/null && ((SECONDS < began + end_time)); do sleep 0.2; done
+  leave_time=$(log_after "$offset" | own_lines | sed -n 's/.*the nodes stop, within \([0-9]*\) s.*/\1/p' | tail -n 1) || true
+  while pid_of > /dev/null && ((SECONDS < began + end_time + ${leave_time:-0})); do sleep 0.2; done
   if pid_of > /dev/null; then
     kill -KILL "$pid"
-    refuse "it was killed, because it had not ended after $end_time s"
+    refuse "it was killed, because it had not ended after $((SECONDS - began)) s"
   fi
   rm -f "$state/pid"
   (exit_on_loss "$offset") || { tell note "down, but a node has lost last copies, which the remaining members did not take" && exit 3; }

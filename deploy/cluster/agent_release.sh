@@ -80,7 +80,7 @@ activate_release() {
 note_migration() {
   local part
   is_ours "$release" && [[ $(log_after "$(< "$release/offset")" | grep -ac 'this node has migrated the store') != 0 ]] || return 0
-  for part in $(< "$release/received"); do cat "$release/$part.sum"; done > "$state/migrated"
+  for part in $(< "$release/received"); do cat "$release/$part.sum"; done | write_whole "$state/migrated"
   has_migrated=yes
 }
 

@@ -100,4 +100,4 @@ do_facts() {
   done
 }
 
-do_store_peers() { printf '%s\n' "$@" > "$state/peers"; }
+do_store_peers() { printf '%s\n' "$@" | write_whole "$state/peers"; }

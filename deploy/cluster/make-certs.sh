@@ -15,6 +15,12 @@ die() {
   exit 1
 }
 
+publish() {
+  local draft
+  for draft in "$drafts"/*; do [[ -s $draft ]] || die "cannot write $folder/${draft##*/}"; done
+  mv "$drafts"/* "$folder"
+}
+
 renew_authority=no
 case ${1:-} in
   -h | --help) usage; exit 0 ;;
@@ -26,19 +32,23 @@ folder=$1
 shift
 umask 077
 mkdir -p "$folder"
+# The files get their names only when they are whole, so a full disk destroys no key that is in use.
+drafts=$(mktemp -d "$folder/.drafts.XXXXXX")
+trap 'rm -rf "$drafts"' EXIT
 
-if [[ $renew_authority == yes || ! -e $folder/authority.key ]]; then
+if [[ $renew_authority == yes || ! -s $folder/authority.key ]]; then
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj "/CN=gossamer $(date +%F)" \
     -addext basicConstraints=critical,CA:TRUE,pathlen:0 -addext keyUsage=critical,keyCertSign,cRLSign \
-    -keyout "$folder/authority.key" -out "$folder/authority.pem" 2> /dev/null || die "openssl cannot make the authority"
+    -keyout "$drafts/authority.key" -out "$drafts/authority.pem" 2> /dev/null || die "openssl cannot make the authority"
   # The newest first. The old one stays for certificates that are still in use.
-  cat "$folder/authority.pem" "$folder/authorities.pem" 2> /dev/null > "$folder/authorities.new" || true
-  mv "$folder/authorities.new" "$folder/authorities.pem"
+  cp "$drafts/authority.pem" "$drafts/authorities.pem"
+  [[ ! -e $folder/authorities.pem ]] || cat "$folder/authorities.pem" >> "$drafts/authorities.pem"
+  publish
 fi
 
 for host in "$@"; do
   IFS=, read -ra names <<< "$host"
-  file=$folder/${names[0]}
+  file=$drafts/${names[0]}
   list=
   for name in "${names[@]}"; do
     if [[ $name =~ ^[0-9.]+$ || $name == *:* ]]; then list+=,IP:$name; else list+=,DNS:$name; fi
@@ -48,5 +58,6 @@ for host in "$@"; do
     -extfile <(printf 'subjectAltName=%s\nbasicConstraints=CA:FALSE\nextendedKeyUsage=serverAuth,clientAuth\n' "${list#,}") \
     -out "$file.pem" 2> /dev/null || die "openssl refuses $host"
   rm "$file.request"
-  echo "make-certs.sh: $file.pem for ${names[*]}"
+  publish
+  echo "make-certs.sh: $folder/${names[0]}.pem for ${names[*]}"
 done

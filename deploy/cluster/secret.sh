@@ -62,7 +62,8 @@ choose_secret_of_stopped_hosts() {
   for i in "${!host[@]}"; do [[ -z $(field "$i" facts secret) ]] || holders+=("$i"); done
   if ((${#holders[@]} == 0)) && [[ -z $own_secret ]]; then
     own_secret=$(head -c 32 /dev/urandom | base64)
-    (umask 077 && mkdir -p "$(dirname "$secret_file")" && echo "$own_secret" > "$secret_file")
+    (umask 077 && mkdir -p "$(dirname "$secret_file")" && echo "$own_secret" > "$secret_file.new" && mv "$secret_file.new" "$secret_file") ||
+      die "cannot write $secret_file"
     say "made the secret $secret_file"
   fi
   secret=$own_secret

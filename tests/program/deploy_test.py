@@ -193,6 +193,30 @@ class Scripts(Case):
         self.assertIn('its supervisor is stopped', self.call('roll', code=1))
         self.assertIn('local: down', self.call('down'))
 
+    def test_show_replace_and_end_nodes_whose_control_folder_was_removed(self):
+        self.addCleanup(self.call, 'down')
+        self.call('up', '--nodes', '1', '--port', str(free_ports()))
+        state = self.folder / '.local/state/gossamer'
+        (state / 'pid').unlink()
+        (state / 'run').rename(state / 'removed')
+        wait_until(lambda: any(state.glob('run/*.sock')))
+        self.assertRegex(self.call('status'), r'(?m)^node1 .* up ')
+        self.assertIn('all nodes were replaced', self.call('roll'))
+        self.assertIn('local: down', self.call('down'))
+
+    def test_kill_no_supervisor_within_the_time_that_it_names_for_its_stop(self):
+        words = 'the nodes stop, within'
+        self.assertTrue(words.encode() in pathlib.Path(path()).read_bytes(), 'the program logs other words')
+        for speaker, code in (('', 0), ('node1 | ', 1)):
+            ended = self.agent('up; end_time=2; do_down', f'trap \'echo "{speaker}{words} 60 s"; sleep 4; exit\' TERM; echo all 3 nodes are up')
+            self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
+
+    def test_keep_a_file_that_they_cannot_write_whole(self):
+        ended = self.agent('do_store_peers old; trap "" XFSZ; ulimit -f 0; do_store_peers new', ':')
+        self.assertIn('problem cannot write', ended.stdout)
+        state = self.folder / '.local/state/gossamer'
+        self.assertEqual([file.read_text() for file in state.glob('peers*')], ['old\n'])
+
     def test_roll_a_mended_configuration_onto_unready_nodes(self):
         self.addCleanup(self.call, 'down')
         port = free_ports(8)
@@ -391,6 +415,11 @@ class Scripts(Case):
         first = shutil.copy(folder / 'authorities.pem', self.folder / 'first.pem')
         self.assertTrue(trusted(first))
         self.call('make-certs', str(folder), 'web1,localhost,127.0.0.1')
+        files = {file: file.read_bytes() for file in folder.iterdir()}
+        for flags in ([], ['--new-authority']):
+            without_space = ['bash', '-c', 'trap "" XFSZ; ulimit -f 0; "$@"', 'bash', self.scripts / 'make-certs.sh']
+            self.assertEqual(subprocess.run([*without_space, *flags, folder, 'web1'], capture_output=True, check=False).returncode, 1)
+            self.assertEqual({file: file.read_bytes() for file in folder.iterdir()}, files)
         self.assertTrue(trusted(first))
         old = shutil.copy(folder / 'web1.pem', self.folder / 'old.pem')
         self.call('make-certs', '--new-authority', str(folder), 'web1,localhost,127.0.0.1')
