@@ -12,7 +12,7 @@ const { unservedText } = require('./losses.cjs');
 const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
 const { Supervisor } = require('./supervisor.cjs');
-const { closeUnansweredConnections } = require('./unanswered_connections.cjs');
+const { closeSurplusConnections, closeUnansweredConnections } = require('./unanswered_connections.cjs');
 const { explainCount, workerRange } = require('./worker_count.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, hasCluster } = require('../process/groups.cjs');
@@ -55,6 +55,7 @@ class Primary {
   #supervisor;
   #heldPorts;
   #isAlone;
+  #workerRange;
 
   /** @param {ReturnType<typeof import('./arguments.cjs').parseRun>} options */
   constructor(options) {
@@ -63,6 +64,8 @@ class Primary {
     const range = workerRange(this.#obstacle ? { workerCount: 1 } : options, usableCores(), process.env);
     this.#supervisor = new Supervisor(range, options);
     this.#isAlone = range.min === 1;
+    this.#workerRange = range;
+    closeSurplusConnections();
     this.#heldPorts = options.stopsFirst ? new HeldPorts() : undefined;
     if (options.stopsFirst) cluster.schedulingPolicy = cluster.SCHED_RR;
   }
@@ -196,7 +199,9 @@ class Primary {
     });
     try {
       cluster.setupPrimary(this.#settingsFor(generation));
-      const env = { GOSSAMER_WORKER_SLOT: slot, ...this.#options.setsAppInstance && { NODE_APP_INSTANCE: slot } };
+      // The first worker may stay the only one.
+      const env = { GOSSAMER_WORKER_SLOT: slot, GOSSAMER_INTERNAL_MEMORY_SHARES: this.#workerRange[slot === 0 ? 'min' : 'max'],
+        ...this.#options.setsAppInstance && { NODE_APP_INSTANCE: slot } };
       /** @type {ChildProcess} */
       const worker = cluster.fork(env).on('error', ({ message }) => worker.pid || onEnd(message)).process;
       if (!worker.pid) return;
