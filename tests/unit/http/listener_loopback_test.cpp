@@ -3,6 +3,7 @@
 #include "gateway/http/socket_address.hpp"
 #include "gateway/http/static_files.hpp"
 #include "gossamer/http/router.hpp"
+#include "tests/unit/http/application_files.hpp"
 #include "tests/unit/http/test_server.hpp"
 
 #include <gtest/gtest.h>
@@ -17,7 +18,6 @@
 #include <sys/un.h>
 #include <thread>
 #include <unistd.h>
-#include <utility>
 #include <vector>
 
 namespace gossamer::http::test {
@@ -163,30 +163,6 @@ TEST_F(Listener, DoesNotRemoveOtherFiles) {
   ::close(successor);
   ::unlink(path.c_str());
 }
-
-// Plays an application that has many files open, under a low limit.
-class application_files {
- public:
-  static constexpr std::uint64_t limit = 512;
-
-  application_files() {
-    EXPECT_EQ(::getrlimit(RLIMIT_NOFILE, &old_limit_), 0);
-    const rlimit low{limit, old_limit_.rlim_max};
-    EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &low), 0);
-  }
-  ~application_files() { EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &old_limit_), 0); }
-
-  void fill_up_to(std::uint64_t number) {
-    do {
-      files_.emplace_back(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-    } while (files_.back() && std::cmp_less(files_.back().get(), number));
-  }
-  void close_all() { files_.clear(); }
-
- private:
-  rlimit old_limit_{};
-  std::vector<unique_fd> files_;
-};
 
 constexpr std::string_view plain_get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
 

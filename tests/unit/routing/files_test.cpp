@@ -1,4 +1,6 @@
 // Files from disk and from memory, and the compression of answers.
+#include "gateway/http/descriptor_share.hpp"
+#include "tests/unit/http/application_files.hpp"
 #include "tests/unit/routing/web.hpp"
 
 #include <filesystem>
@@ -111,6 +113,20 @@ TEST_F(DiskFiles, ALargeNewFileKeepsItsPlaceAmongAnswers) {
   EXPECT_TRUE(client.answer().body == large);
   EXPECT_EQ(client.answer().header("Content-Length"), "0");
   EXPECT_EQ(client.answer().body, "0123456789");
+}
+
+TEST_F(DiskFiles, ADownloadTakesNoneOfTheLastDescriptors) {
+  gossamer::test::test_client client(port);
+  const auto download = [&client](const std::string& name) {
+    client.send("GET /disk/" + name + " HTTP/1.1\r\nHost: h\r\n\r\n");
+    return client.answer().status;
+  };
+  EXPECT_EQ(download("absent"), 404U);  // The server has accepted the connection.
+  test::application_files files;
+  files.fill_up_to(requests_within(test::application_files::limit));
+  EXPECT_EQ(download("a.mp4"), 503U);
+  files.close_all();
+  EXPECT_EQ(download("a.mp4"), 200U);
 }
 
 TEST_F(DiskFiles, TextIsCompressedUnlessItIsARange) {

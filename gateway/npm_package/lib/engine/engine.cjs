@@ -2,6 +2,7 @@
 // `allowRequest`.
 'use strict';
 const { EventEmitter } = require('node:events');
+const { guardServers, isSurplus } = require('../base/descriptors.cjs');
 const { guard } = require('../base/faults.cjs');
 const { isOwnMethod } = require('../base/filters.cjs');
 const { hasCluster } = require('../process/groups.cjs');
@@ -81,7 +82,9 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
     if (isUpgrade) return verdict(); // The engine goes on to call `handleUpgrade`.
     if (request.socket.destroyed) return;
     if (isTakenOver(request, [])) return;
-    const child = childFor(request);
+    const isLastRequest = isSurplus(request.socket);
+    if (isLastRequest) request.res.shouldKeepAlive = false;
+    const child = isLastRequest && !request._query.sid ? undefined : childFor(request);
     if (child) return guard(request.socket, () => new RelayedRequest(child, describe(request), verdict).start());
     request.res.writeHead(503, { Connection: 'close' });
     request.res.end();
@@ -115,7 +118,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
       if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
         return refuseUpgrade(socket, '400 Bad Request');
       }
-      const child = this.#isClosed ? undefined : childFor(request);
+      const child = this.#isClosed || isSurplus(socket) ? undefined : childFor(request);
       if (!child) return refuseUpgrade(socket, '503 Service Unavailable');
       /** @type {string[]} */
       const responseLines = [];
@@ -138,6 +141,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   };
 
   warnOfUnusedOptions(engine);
+  guardServers();
   engine.on('newListener', (/** @type {string} */ name) => {
     if (name === 'flush' || name === 'drain') for (const conn of Object.values(engine.clients)) conn.tap();
   });
