@@ -1,5 +1,5 @@
-// Spreads revocations to the other nodes and to the store, and checks tokens against them by their
-// issue time, `iat`. `core_` is this node's replica of the list.
+// Spreads revocations to the other nodes, the file and the store, and checks tokens against them by
+// their issue time, `iat`. `core_` is this node's replica of the list.
 #include "actors/revocation/revocation_driver.hpp"
 
 #include "actors/table/callback_scope.hpp"
@@ -42,7 +42,7 @@ void revocation_driver::close() {
   const auto checks = std::exchange(checks_, {});
   lock.unlock();
   for (const auto& call : spread) call.done(stopping_node());
-  for (const auto& done : calls) done(stopping_node());
+  for (const auto& call : calls) call.done(stopping_node());
   for (const auto& check : checks) check.done();
   end_turns();
 }
@@ -58,15 +58,15 @@ void revocation_driver::revoke(std::vector<std::string> keys,
       error = stopping_node();
     } else if (!core_.takes_calls() || spread_.size() >= revocation::replica::calls_max) {
       error = {"unavailable", "too many revocations wait for other nodes or the store"};
-    } else if (!core_.revoke(std::move(*key), until, lanes_.now(), wall_microseconds(),
+    } else if (!core_.revoke(*key, until, lanes_.now(), wall_microseconds(),
                              clocks_->read().agreed)) {
       error = {"too_many_revocations", fmt::format("the list of {} is full", kind.content)};
     } else {
-      calls_.emplace_back([](const auto&) {});
+      calls_.push_back({std::move(*key), [](const auto&) {}});
       request_turn();
     }
   }
-  if (!error) return calls_.back().swap(done);
+  if (!error) return calls_.back().done.swap(done);
   lock.unlock();
   done(*error);
 }
@@ -75,7 +75,7 @@ std::vector<std::string> revocation_driver::liftable(std::vector<std::string> ke
   const std::lock_guard lock(mutex_);
   if (!core_.is_current()) return keys;
   std::erase_if(keys, [this, now = wall_microseconds()](const std::string& key) {
-    return !core_.table().can_lift(key, now);
+    return has_unsaved_calls_ ? !core_.table().has(key) : !core_.table().can_lift(key, now);
   });
   return keys;
 }
@@ -133,6 +133,15 @@ void revocation_driver::await_list(std::function<void()> done) {
   done();
 }
 
+// An outage of the store does not keep a node unready, because the rest of its work goes on.
+bool revocation_driver::is_fetching(bool is_alone) const {
+  const bool is_store_up = store_ != nullptr && store_->sessions.status().is_up;
+  const std::lock_guard lock(mutex_);
+  if (core_.is_current()) return false;
+  return (!is_alone && core_.is_pulling()) || is_store_up ||
+         (store_ != nullptr && !has_sync_failed_);
+}
+
 void revocation_driver::add_handler(user_handler handler) {
   const std::lock_guard lock(mutex_);
   if (!is_closed_) handlers_.push_back(std::move(handler));
@@ -147,6 +156,7 @@ bool revocation_driver::merge(const std::vector<revocation::entry>& incoming) {
   for (const auto& entry : incoming) {
     const std::lock_guard lock(mutex_);
     core_.merge({entry}, wall_microseconds());
+    has_received_ |= !core_.is_current();
   }
   return std::ranges::all_of(incoming, [this](const revocation::entry& entry) {
     const std::lock_guard lock(mutex_);
@@ -160,7 +170,22 @@ void revocation_driver::set_store(std::shared_ptr<store_service> store, std::siz
   sync_.emplace(*this, users_max);
   sync_at_ = {};
   core_.expect_stored_list();
-  set_saved();
+}
+
+void revocation_driver::set_folder(std::string folder, logger log) {
+  file_.emplace(std::move(folder), *this, std::move(log));
+}
+
+void revocation_driver::note_saved() {
+  const std::lock_guard lock(mutex_);
+  if (store_ == nullptr) has_unsaved_calls_ = false;
+}
+
+// `left_over` reports a list that has neither a folder nor a store.
+bool revocation_driver::finish_saving() {
+  if (file_ && file_->finish()) return true;
+  const std::lock_guard lock(mutex_);
+  return core_.is_handed_over() || (store_ != nullptr ? !has_unsaved_calls_ : !file_);
 }
 
 void revocation_driver::set_has_stored_list() {
@@ -189,7 +214,7 @@ revocation::entry_table::digest_list revocation_driver::digests() const {
 std::optional<node::leftover> revocation_driver::left_over() const {
   const std::lock_guard lock(mutex_);
   const std::size_t count = core_.table().active_count();
-  if (is_saved_ || count == 0 || core_.is_handed_over()) return std::nullopt;
+  if (file_ || store_ != nullptr || count == 0 || core_.is_handed_over()) return std::nullopt;
   if (others_stay_)
     return node::leftover{fmt::format("{} {}", count, kind.content), /*is_lost=*/true};
   service_lane().log().warn("no other node has taken the {} {}; set cluster_state_dir to keep them",
@@ -212,17 +237,51 @@ void revocation_driver::run_on_first_lane(callbacks due) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-void revocation_driver::answer_spread(std::size_t count, std::optional<storage::fault> fault,
-                                      callbacks& due) {
+// Without a store, a node of another host stands in for the disk of this one.
+void revocation_driver::answer_spread(std::size_t count, std::string_view problem, callbacks& due) {
   GOSSAMER_CHECK(count <= spread_.size());
   for (; count != 0; --count, spread_.pop_front()) {
-    due.emplace_back([this, call = std::move(spread_.front()), fault] {
-      if (!fault) return call.done(members_.missing_names(call.missing));
-      call.done(failure{"unavailable",
-                        fmt::format("{}; the revocation is applied, but may not survive a restart",
-                                    storage::text_of(*fault))});
-    });
+    key_call& call = spread_.front();
+    if (problem.empty() || (store_ == nullptr && call.is_on_other_host)) {
+      due.emplace_back(
+          [this, call = std::move(call)] { call.done(members_.missing_names(call.missing)); });
+      continue;
+    }
+    has_unsaved_calls_ = true;
+    const failure error{
+        "unavailable",
+        fmt::format("{}; the revocation is applied, but may not survive a restart", problem)};
+    due.emplace_back([done = std::move(call.done), error] { done(error); });
   }
+}
+
+// The calls that come during one save share the next one.
+time_point revocation_driver::save_spread(time_point now, callbacks& due) {
+  if (saving_since_ && now >= *saving_since_ + save_time_max) {
+    answer_spread(spread_.size(), "the disk does not answer", due);
+    saving_count_ = 0;
+  }
+  if (spread_.empty()) return time_point::max();
+  if (saving_since_) return *saving_since_ + save_time_max;
+  std::vector<revocation::entry> changes;
+  const auto add = [&](std::string_view key) {
+    if (auto stored = core_.table().entry_of(key)) changes.push_back(std::move(*stored));
+  };
+  add(revocation::token_life_key);
+  for (const key_call& call : spread_) add(call.key);
+  saving_count_ = spread_.size();
+  saving_since_ = now;
+  file_->save_part(std::move(changes), [this](error_code error) {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_) return;
+    callbacks answers;
+    answer_spread(std::exchange(saving_count_, 0),
+                  error ? "the state folder cannot be written: " + error.message() : "", answers);
+    saving_since_.reset();
+    run_on_first_lane(std::move(answers));
+    request_turn();
+  });
+  return now + save_time_max;
 }
 
 // Peers may extend an entry before they confirm it, so the commit follows their confirmations.
@@ -239,11 +298,25 @@ void revocation_driver::begin_sync() {
         const std::lock_guard lock(mutex_);
         if (is_closed_) return;
         callbacks due;
-        answer_spread(count, fault, due);
+        answer_spread(count, fault ? std::string(storage::text_of(*fault)) : "", due);
+        has_sync_failed_ = fault.has_value();
+        if (!fault) has_unsaved_calls_ = false;
         run_on_first_lane(std::move(due));
         sync_at_ = service_lane().now() + (fault ? retry_pause : interval);
         request_turn();
       });
+}
+
+time_point revocation_driver::end_checks(time_point now, callbacks& due) {
+  if (std::exchange(has_received_, false)) stalls_at_ = now + wait_time_max;
+  const bool was_paused = !checks_.empty() && may_have_paused(lanes_.now());
+  const bool is_current = core_.is_current() && !was_paused;
+  for (; !checks_.empty(); checks_.pop_front()) {
+    const time_point until = std::max(checks_.front().until, stalls_at_);
+    if (!is_current && now < until) return was_paused ? now + timer_wheel::tick : until;
+    due.push_back(std::move(checks_.front().done));
+  }
+  return time_point::max();
 }
 
 time_point revocation_driver::turn(time_point now) {
@@ -258,27 +331,30 @@ time_point revocation_driver::turn(time_point now) {
   }
   GOSSAMER_CHECK(orders.ended_calls.size() <= calls_.size());
   for (auto& missing : orders.ended_calls) {
-    spread_.push_back({std::move(calls_.front()), std::move(missing)});
+    key_call& call = spread_.emplace_back(std::move(calls_.front()));
     calls_.pop_front();
+    call.is_on_other_host = std::ranges::any_of(
+        other_hosts_, [&](const node_id& id) { return !std::ranges::contains(missing, id); });
+    call.missing = std::move(missing);
   }
-  if (store_ == nullptr) answer_spread(spread_.size(), std::nullopt, due);
+  if (store_ == nullptr && !file_) answer_spread(spread_.size(), "", due);
   if (sync_at_ != time_point::max() && (now >= sync_at_ || !spread_.empty())) begin_sync();
-  const bool was_paused = !checks_.empty() && may_have_paused(lanes_.now());
-  const bool is_current = core_.is_current() && !was_paused;
-  for (; !checks_.empty() && (is_current || checks_.front().until <= now); checks_.pop_front()) {
-    due.push_back(std::move(checks_.front().done));
-  }
-  const time_point wake =
-      checks_.empty() ? core_.wake() : std::min(core_.wake(), checks_.front().until);
+  const time_point save_wake = store_ == nullptr ? save_spread(now, due) : sync_at_;
+  const time_point wake = std::min({core_.wake(), save_wake, end_checks(now, due)});
   lock.unlock();
   run_on_first_lane(std::move(due));
   for (const auto& [target, message] : orders.messages) send(target, encode(message));
-  return was_paused ? now + timer_wheel::tick : std::min(wake, sync_at_);
+  return wake;
 }
 
 void revocation_driver::on_roster(const cluster::roster& members) {
   const std::lock_guard lock(mutex_);
   others_stay_ = members.others_stay();
+  other_hosts_.clear();
+  for (const auto& peer : members.peers) {
+    if (peer.state == cluster::service_state::present && peer.domain.host != members.domain.host)
+      other_hosts_.push_back(peer.id);
+  }
   core_.set_roster(members, service_lane().now());
   request_turn();
 }
@@ -287,6 +363,8 @@ void revocation_driver::on_message(const node_id& sender, bytes message) {
   const auto decoded = revocation::decode(message.view());
   const std::lock_guard lock(mutex_);
   if (!decoded || is_closed_) return;
+  if (const auto* const answer = std::get_if<revocation::pull_answer>(&*decoded))
+    has_received_ |= !core_.is_current() && !answer->entries.empty();
   core_.receive(sender, *decoded, service_lane().now(), wall_microseconds());
   // All messages that come together share one call of `turn`, because each call looks at every
   // peer.

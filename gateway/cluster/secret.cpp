@@ -7,10 +7,9 @@
 #include "runtime/base/unique_fd.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 
-#include <cerrno>
-#include <cstdlib>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,18 +28,14 @@ std::string random_secret() {
                      random.next());
 }
 
-/// Makes a file for this user alone, unless another process is faster.
-error_code publish_secret(const std::string& path, std::string_view secret) {
-  std::string draft = path + ".XXXXXX";
-  const unique_fd file(::mkostemp(draft.data(), O_CLOEXEC));
-  if (!file) return last_error();
-  errno = ENOSPC;  // A short write sets no error.
-  const bool is_published =
-      ::write(file.get(), secret.data(), secret.size()) == std::ssize(secret) &&
-      ::fsync(file.get()) == 0 && (::link(draft.c_str(), path.c_str()) == 0 || errno == EEXIST);
-  const error_code error = is_published ? error_code() : last_error();
-  (void)::unlink(draft.c_str());
-  return error;
+/// Release 0.8 leaves an empty secret file on a full disk. The lock keeps a second process from
+/// removing the file that has taken its place.
+void remove_if_empty(const std::string& path) {
+  const unique_fd file(::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  struct stat status{};
+  if (file && ::flock(file.get(), LOCK_EX) == 0 && ::fstat(file.get(), &status) == 0 &&
+      status.st_size == 0 && status.st_nlink != 0)
+    (void)::unlink(path.c_str());
 }
 
 }  // namespace
@@ -74,9 +69,13 @@ net::checked<std::string> own_secret_file(const std::string& folder,
                                           std::string_view known_secret) {
   const std::string path = folder + "/secret";
   struct stat status{};
+  if (::lstat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_size == 0)
+    remove_if_empty(path);
   if (::lstat(path.c_str(), &status) != 0) {
-    error_code error =
-        publish_secret(path, known_secret.empty() ? random_secret() : std::string(known_secret));
+    error_code error = write_file(path, known_secret.empty() ? random_secret() : known_secret,
+                                  {.is_private = true, .keeps_existing = true})
+                           .error();
+    if (error == boost::system::errc::file_exists) error = {};  // Another process was faster.
     if (!error && ::lstat(path.c_str(), &status) != 0) error = last_error();
     if (error) {
       return net::setup_error{

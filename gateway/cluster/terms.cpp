@@ -117,7 +117,8 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options,
     // A missing file may still appear. With one in UTF-16 the node would never find its seeds.
     const auto* file = std::get_if<discovery::seed_file>(&settings.join.back().location);
     if (file == nullptr) continue;
-    if (auto fault = utf16_fault_of(file->path)) return setup_error{std::move(*fault)};
+    if (const auto text = read_plain_file(file->path); !text && text.error().is_utf16)
+      return setup_error{text.error().text};
   }
   settings.state_dir = options.state_dir;
   settings.timing = timing_of(options.profile);

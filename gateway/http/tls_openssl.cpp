@@ -276,7 +276,7 @@ void set_up(SSL_CTX* context) {
 }
 
 std::string problem_with(const std::string& file) {
-  return utf16_fault_of(file).value_or(file + ": " + last_error_text());
+  return read_plain_file(file).error_or({file + ": " + last_error_text()}).text;
 }
 
 // Makes the context for one certificate. On failure, returns null and sets `problem`.

@@ -11,8 +11,6 @@
 namespace gossamer::outbound {
 namespace {
 
-using url_ptr = std::unique_ptr<CURLU, void (*)(CURLU*)>;
-
 std::string part_of(CURLU* url, CURLUPart part) {
   char* text = nullptr;
   if (curl_url_get(url, part, &text, 0) != CURLUE_OK) return {};
@@ -30,10 +28,9 @@ bool is_loopback(const std::string& host) {
 
 std::expected<url_parts, std::string_view> split_url(const std::string& text) {
   // libcurl would take the first segment of the path for the missing host.
-  if (const std::size_t colon = text.find(':');
-      colon == text.find(":///") && colon != std::string::npos)
+  if (std::string_view(text).substr(std::min(text.find(':'), text.size())).starts_with(":///"))
     return std::unexpected("it has no valid host");
-  const url_ptr url(curl_url(), &curl_url_cleanup);
+  const std::unique_ptr<CURLU, void (*)(CURLU*)> url(curl_url(), &curl_url_cleanup);
   switch (curl_url_set(url.get(), CURLUPART_URL, text.c_str(),
                        CURLU_NON_SUPPORT_SCHEME | CURLU_PATH_AS_IS)) {
     case CURLUE_OK: break;
@@ -70,13 +67,12 @@ std::optional<std::string> fault_of_url(std::string_view name, const std::string
 
 std::string url_for_log(const std::string& text) {
   constexpr std::size_t bytes_max = 256;
-  const url_ptr url(curl_url(), &curl_url_cleanup);
-  if (curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0) != CURLUE_OK) return "an invalid URL";
-  for (const auto part : {CURLUPART_USER, CURLUPART_PASSWORD, CURLUPART_QUERY, CURLUPART_FRAGMENT})
-    curl_url_set(url.get(), part, nullptr, 0);
-  if (const std::string path = part_of(url.get(), CURLUPART_PATH); path.size() > 1)
-    curl_url_set(url.get(), CURLUPART_PATH, path.ends_with('/') ? "/(secret)/" : "/(secret)", 0);
-  std::string printable = part_of(url.get(), CURLUPART_URL).substr(0, bytes_max);
+  auto url = split_url(text);
+  if (!url) return "an invalid URL";
+  if (!url->zone.empty()) url->host.insert(url->host.size() - 1, "%25" + url->zone);
+  if (!url->port.empty()) url->host += ":" + url->port;
+  if (url->path.size() > 1) url->path = url->path.ends_with('/') ? "/(secret)/" : "/(secret)";
+  std::string printable = (url->scheme + "://" + url->host + url->path).substr(0, bytes_max);
   std::ranges::replace_if(printable, [](char c) { return c <= ' ' || c > '~'; }, '?');
   return printable;
 }

@@ -10,11 +10,10 @@
 //     gossamer doctor                     looks at the limits of the machine, see doctor.hpp
 //     gossamer bridge ...                 is the child of a Node application, see child.hpp
 //
-// Exit codes: 0 after SIGTERM or SIGINT, 1 if the server cannot start, 2 if its configuration is
-// wrong, 3 if its stop has lost the last copy of some state, and 70 as the option
-// cluster_exit_when_unwell says.
+// Exit codes: 0 after SIGTERM or SIGINT, 1 if the server cannot start or a command cannot write its
+// output, 2 if the configuration is wrong, 3 if the stop has lost the last copy of some state, and
+// 70 as the option cluster_exit_when_unwell says.
 #include "gateway/cluster/terms.hpp"
-#include "gateway/control/control_socket.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
 #include "gateway/program/chat/chat_app.hpp"
@@ -41,11 +40,13 @@
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gateway/server/program_server.hpp"
+#include "gateway/server/readiness.hpp"
 #include "gossamer/ascii.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
 #include "gossamer/store.hpp"
+#include "runtime/lanes/cgroup.hpp"
 #include "runtime/store/database.hpp"
 #include "runtime/sync/line_output.hpp"
 
@@ -228,6 +229,14 @@ gossamer::backend::server_facts backend_facts(const cli::command_line& line,
           .has_store = options.store != nullptr};
 }
 
+// A rolling restart must not replace a node that has the issuer's keys by one that lacks them.
+void wait_for_keys(gossamer::detail::program_server& io,
+                   const gossamer::backend::application& backend) {
+  io.inside().ready->wait_at_start([has_keys = backend.key_check()](bool) {
+    return has_keys() ? "" : "the keys of auth_jwks are not loaded";
+  });
+}
+
 void guard_chat(gossamer::options& options, const config::settings& settings,
                 const std::vector<config::address>& addresses) {
   std::vector<std::string> hosts(addresses.size());
@@ -243,12 +252,16 @@ void name_removed_options(const config::effective_settings& effective, bool has_
   if (has_siblings) {
     std::string folder = effective.values().server.cluster.control_dir;
     if (folder.empty()) folder = cli::control_folder();
-    if (!gossamer::control::make_private_folder(folder)) {
-      static const gossamer::supervisor::reservations notices(folder);
-      if (!notices.take_notice(notice)) return;
-    }
+    static gossamer::supervisor::reservations notices(folder);
+    if (!notices.take_notice(notice)) return;
   }
   gossamer::line_output::standard_error().try_write(fmt::format("gossamer: {}\n", notice));
+}
+
+gossamer::backend::settings fitted(gossamer::backend::settings backend) {
+  backend.hook_queue_bytes_max = gossamer::fitted_to_memory(
+      backend.hook_queue_bytes_max, gossamer::backend::settings().hook_queue_bytes_max, 16);
+  return backend;
 }
 
 int serve(const cli::command_line& line, const gossamer::logger& log,
@@ -270,7 +283,8 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
   if (settings.app == "backend") {
-    backend.emplace(io, settings.backend, backend_facts(line, options, passed_fd));
+    backend.emplace(io, fitted(settings.backend), backend_facts(line, options, passed_fd));
+    if (!options.cluster.spare_listen.empty()) wait_for_keys(io, *backend);
   } else {
     chat.emplace(io);
   }
@@ -349,6 +363,7 @@ int run(int argc, char** argv) {
   // SIGHUP comes from a terminal that has closed, or is meant for `gossamer cluster`.
   (void)std::signal(SIGHUP, SIG_IGN);
   (void)std::signal(SIGPIPE, SIG_IGN);  // Libraries write to stderr by themselves.
+  (void)std::signal(SIGXFSZ, SIG_IGN);  // A limit on the size of files counts as a full disk.
   const gossamer::logger log(
       *config::read_level(settings.log_level),
       config::stderr_log(settings.log_format == "json" ? config::log_format::json
@@ -366,7 +381,9 @@ int run(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   try {
-    return run(argc, argv);
+    const int code = run(argc, argv);
+    if (code != 0 || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return code;
+    return fail(cannot_start, "cannot write to the standard output");
   } catch (const std::invalid_argument& error) {
     return fail(bad_configuration, error.what());
   } catch (const std::exception& error) {

@@ -1,5 +1,6 @@
 // Finds the reason why a server should get no new clients, for `/readyz` and the supervisor. A
-// starting node also waits for its replicas of shards, but only until it has been ready once.
+// starting node also waits for the state that it needs to serve, but only until it has been ready
+// once.
 #include "gateway/server/readiness.hpp"
 
 #include "gateway/server/signal_wakes.hpp"
@@ -11,18 +12,33 @@
 
 namespace gossamer::detail {
 
+void readiness::wait_at_start(start_wait wait) {
+  const std::lock_guard lock(mutex_);
+  start_waits_.push_back(std::move(wait));
+}
+
 std::string readiness::not_ready() const {
   std::string reason = own_obstacle();
+  if (!reason.empty()) return reason;
   const auto view = cluster_.view();
-  if (!reason.empty() || view == nullptr) return reason;
-  if (!view->is_below_minimum()) {
-    const std::size_t count = was_ready_ || view->members.size() == 1 ? 0 : awaited_count_();
-    if (count != 0) return fmt::format("{}: {} shards are left", copies_reason, count);
-    was_ready_ = true;
-    return {};
+  if (view != nullptr && view->is_below_minimum()) {
+    return fmt::format("the node reaches {} of the {} members that cluster_members_min requires",
+                       view->reached_count, view->members_min);
   }
-  return fmt::format("the node reaches {} of the {} members that cluster_members_min requires",
-                     view->reached_count, view->members_min);
+  if (was_ready_) return {};
+  reason = start_obstacle(view == nullptr || view->members.size() == 1);
+  if (reason.empty()) was_ready_ = true;
+  return reason;
+}
+
+std::string readiness::start_obstacle(bool is_alone) const {
+  if (const std::size_t count = is_alone ? 0 : awaited_count_(); count != 0)
+    return fmt::format("{}: {} shards are left", copies_reason, count);
+  const std::lock_guard lock(mutex_);
+  for (const start_wait& wait : start_waits_) {
+    if (std::string reason = wait(is_alone); !reason.empty()) return reason;
+  }
+  return {};
 }
 
 bool readiness::awaits_members() const {

@@ -15,7 +15,9 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <vector>
 
 namespace gossamer::detail {
 
@@ -31,6 +33,13 @@ class readiness {
         bridge_(bridge),
         awaited_count_(std::move(awaited_count)),
         store_obstacle_(std::move(store_obstacle)) {}
+
+  /// Returns what a starting server still lacks, or an empty text. `is_alone` says that it has no
+  /// peers. A text that begins with `copies_reason` makes a supervisor wait longer.
+  using start_wait = std::function<std::string(bool is_alone)>;
+  static constexpr std::string_view copies_reason = "the node receives its copies";
+  /// Keeps the server unready until the wait is over, unless it has been ready before.
+  void wait_at_start(start_wait wait);
 
   /// Notes that a port for clients is open, or that the server needs none.
   void mark_serving() { serves_ = true; }
@@ -60,10 +69,9 @@ class readiness {
   void await_others(const std::function<void()>& while_joining = {}) const;
 
  private:
-  static constexpr std::string_view copies_reason = "the node receives its copies";
-
-  /// Works like `not_ready`, but ignores the minimum of members and the copies.
+  /// Works like `not_ready`, but ignores the minimum of members and the `start_obstacle`.
   [[nodiscard]] std::string own_obstacle() const;
+  [[nodiscard]] std::string start_obstacle(bool is_alone) const;
 
   lane_group& lanes_;
   const cluster_side& cluster_;
@@ -71,6 +79,8 @@ class readiness {
   /// Returns the number of shards whose copies have not arrived yet.
   const std::function<std::size_t()> awaited_count_;
   const std::function<const char*()> store_obstacle_;
+  mutable std::mutex mutex_;  // It guards `start_waits_`.
+  std::vector<start_wait> start_waits_;
   mutable std::atomic<bool> was_ready_{false};
   std::atomic<bool> will_drain_{false};
   std::atomic<bool> draining_{false};

@@ -96,6 +96,14 @@ task<outcome<T>> covered_at(revocation_driver_ptr driver, std::string user, revo
   co_return outcome<T>(convert(std::move(*revoked_keys)));
 }
 
+detail::readiness::start_wait list_wait(revocation_driver_ptr driver) {
+  return [driver = std::move(driver)](bool is_alone) {
+    if (!driver->is_fetching(is_alone)) return std::string();
+    return fmt::format("{}: it has {} {} so far", detail::readiness::copies_reason, driver->size(),
+                       driver->kind.content);
+  };
+}
+
 }  // namespace
 
 revocations::revocations(server& io, std::size_t users_max, const std::string& folder)
@@ -103,6 +111,7 @@ revocations::revocations(server& io, std::size_t users_max, const std::string& f
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
   driver_ = io.parts_->registry.add_revocations(revocation::user_list, users_max, io.cluster(),
                                                 state_dir.empty() ? folder : state_dir);
+  io.parts_->ready.wait_at_start(list_wait(driver_));
 }
 
 task<unconfirmed_nodes> revocations::set(std::string user, std::optional<wall_time> until) const {
@@ -135,6 +144,7 @@ room_revocations::room_revocations(server& io, std::size_t pairs_max, const std:
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
   driver_ = io.parts_->registry.add_revocations(revocation::room_list, pairs_max, io.cluster(),
                                                 state_dir.empty() ? folder : state_dir);
+  io.parts_->ready.wait_at_start(list_wait(driver_));
 }
 
 task<unconfirmed_nodes> room_revocations::set(const names& users, const names& rooms,

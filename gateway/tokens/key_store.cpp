@@ -106,6 +106,7 @@ void key_store::load() {
   if (!next) throw std::runtime_error(next.error().message);
   const std::lock_guard lock(mutex_);
   keys_ = std::make_shared<const key_set>(std::move(*next));
+  has_loaded_ = true;
 }
 
 std::string key_store::download() {

@@ -6,7 +6,7 @@
 
 #include "gateway/outbound/http_client.hpp"
 #include "gateway/tokens/key_set.hpp"
-#include "gossamer/token.hpp"
+#include "gossamer/tokens.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -36,6 +36,10 @@ class key_store {
   /// Use `start` instead. This constructor is public only for std::make_shared.
   explicit key_store(token_options settings);
 
+  [[nodiscard]] static const key_store& of(const token_checker& checker) { return *checker.keys_; }
+
+  /// Returns true once a load has succeeded, or if there is no `jwks`.
+  [[nodiscard]] bool has_loaded() const { return has_loaded_ || options_.jwks.empty(); }
   [[nodiscard]] const token_options& options() const { return options_; }
   [[nodiscard]] std::shared_ptr<const key_set> keys() const;
   /// Reloads the keys, because a token names a key that the set lacks. Calls `done(true)` after the
@@ -56,6 +60,7 @@ class key_store {
   const token_options options_;
   std::optional<outbound::http_client> http_;
   std::atomic<bool> is_stopping_{false};
+  std::atomic<bool> has_loaded_{false};
   std::atomic<bool> has_warned_of_audience_{false};
 
   mutable std::mutex mutex_;

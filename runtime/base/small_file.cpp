@@ -1,9 +1,9 @@
-// Reads whole files within a size limit, and replaces a file atomically by writing a new file,
-// syncing it and renaming it.
+// Reads whole files within a size limit, and writes a file atomically by syncing a draft and
+// renaming it.
 #include "runtime/base/small_file.hpp"
 
 #include "runtime/base/plain_text.hpp"
-#include "runtime/base/unique_fd.hpp"
+#include "runtime/base/random.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <functional>
 #include <stdexcept>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,8 +20,8 @@ namespace gossamer {
 
 namespace {
 
-unique_fd open_file(const std::string& path, int flags) {
-  return unique_fd(::open(path.c_str(), flags | O_CLOEXEC, 0644));
+unique_fd open_file(const std::string& path, int flags, mode_t mode = 0) {
+  return unique_fd(::open(path.c_str(), flags | O_CLOEXEC, mode));
 }
 
 // `size_hint` only saves allocations. It cannot end the reading, because files in /proc report a
@@ -49,12 +50,21 @@ result<void> write_all(int fd, std::string_view content) {
   return {};
 }
 
-result<void> write_new(const std::string& path, std::string_view content) {
-  const unique_fd file = open_file(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
-  if (!file) return last_error();
-  if (const auto written = write_all(file.get(), content); !written) return written;
-  if (::fsync(file.get()) != 0) return last_error();
-  return {};
+// NFS cannot rename without replacing, and some other file systems have no hard links.
+bool give_name(const char* draft, const char* path, bool keeps_existing) {
+  if (!keeps_existing) return ::rename(draft, path) == 0;
+  return ::renameat2(AT_FDCWD, draft, AT_FDCWD, path, RENAME_NOREPLACE) == 0 ||
+         (errno != EEXIST && ::link(draft, path) == 0);
+}
+
+// Returns the folder with its final slash, or an empty text for the working folder.
+std::string folder_of(const std::string& path) {
+  return path.substr(0, path.rfind('/') + 1);
+}
+
+std::string reason_of(error_code error) {
+  if (error == boost::system::errc::invalid_argument) return "is no ordinary file";
+  return error == boost::system::errc::file_too_large ? "is larger than 1 MiB" : error.message();
 }
 
 }  // namespace
@@ -75,31 +85,42 @@ result<std::string> read_whole_file(const std::string& path, std::size_t bytes_m
 
 std::string read_text_file(const std::string& path) {
   const auto content = read_whole_file(path, text_file_bytes_max);
-  if (!content) {
-    const bool is_large = content.error() == boost::system::errc::file_too_large;
-    throw std::runtime_error(is_large ? "is larger than 1 MiB" : content.error().message());
-  }
+  if (!content) throw std::runtime_error(reason_of(content.error()));
   const auto text = plain_text(*content, path);
   if (!text) throw std::runtime_error(text.error());
   return std::string(*text);
 }
 
-std::optional<std::string> utf16_fault_of(const std::string& path) {
+std::expected<std::string, text_fault> read_plain_file(const std::string& path) {
   const auto content = read_small_file(path, text_file_bytes_max);
-  if (!content) return std::nullopt;
+  if (!content) return std::unexpected(text_fault{path + ": " + reason_of(content.error())});
   const auto text = plain_text(*content, path);
-  if (text) return std::nullopt;
-  return path + ": " + text.error();
+  if (!text) return std::unexpected(text_fault{path + ": " + text.error(), /*is_utf16=*/true});
+  return std::string(*text);
 }
 
-result<void> replace_file(const std::string& path, std::string_view content) {
-  const std::string new_path = path + ".new";
-  if (const auto written = write_new(new_path, content); !written) return written;
-  if (::rename(new_path.c_str(), path.c_str()) != 0) return last_error();
-  // The rename has changed the folder, so the folder must be synced to disk too.
-  const unique_fd folder = open_file(path.substr(0, path.rfind('/') + 1), O_RDONLY | O_DIRECTORY);
-  if (!folder || ::fsync(folder.get()) != 0) return last_error();
-  return {};
+std::string draft_prefix(const std::string& path) {
+  const std::string folder = folder_of(path);
+  return folder + "." + path.substr(folder.size()) + ".new-";
+}
+
+result<unique_fd> write_file(const std::string& path, std::string_view content, file_rules rules) {
+  const std::string draft = draft_prefix(path) + std::to_string(kernel_random().next());
+  unique_fd file = open_file(draft, O_WRONLY | O_CREAT | O_EXCL, rules.is_private ? 0600 : 0644);
+  if (!file) return last_error();
+  result<void> outcome = write_all(file.get(), content);
+  if (outcome &&
+      (::fsync(file.get()) != 0 || (rules.is_locked && ::flock(file.get(), LOCK_EX) != 0) ||
+       !give_name(draft.c_str(), path.c_str(), rules.keeps_existing)))
+    outcome = last_error();
+  (void)::unlink(draft.c_str());
+  if (!outcome) return outcome.error();
+  // The new name must reach the disk too. A folder that may not be read cannot be synced, and some
+  // file systems sync no folders.
+  const unique_fd folder = open_file(folder_of(path) + ".", O_RDONLY | O_DIRECTORY);
+  if ((!folder || ::fsync(folder.get()) != 0) && errno != EACCES && errno != EINVAL)
+    return last_error();
+  return file;
 }
 
 // Hashes a file's metadata, so that a caller can notice a change. A missing file gives 0.

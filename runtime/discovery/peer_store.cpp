@@ -106,7 +106,7 @@ void peer_store::on_timer(time_point now) {
 }
 
 void peer_store::write(const remembered_peers& content) {
-  const auto outcome = replace_file(path_, content.text());
+  const auto outcome = write_file(path_, content.text());
   const bool was_failing = failing_.exchange(!outcome);
   if (was_failing == failing_) return;
   if (outcome) {

@@ -4,6 +4,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/openssl_errors.hpp"
+#include "runtime/base/small_file.hpp"
 #include "runtime/base/system_authorities.hpp"
 
 #include <array>
@@ -28,7 +29,8 @@ std::string openssl_reason() {
 
 void require(int outcome, std::string_view description, const std::string& path) {
   if (outcome == 1) return;
-  throw std::invalid_argument(fmt::format("{} {}: {}", description, path, openssl_reason()));
+  const text_fault fault = read_plain_file(path).error_or({path + ": " + openssl_reason()});
+  throw std::invalid_argument(fmt::format("{} {}", description, fault.text));
 }
 
 }  // namespace

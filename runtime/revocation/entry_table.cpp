@@ -43,6 +43,12 @@ const entry_table::times* entry_table::find(std::string_view user) const {
   return user_entry == bucket.end() ? nullptr : &user_entry->second;
 }
 
+std::optional<entry> entry_table::entry_of(std::string_view user) const {
+  const times* const stored_times = find(user);
+  if (stored_times == nullptr) return std::nullopt;
+  return entry{std::string(user), stored_times->called_at, stored_times->until};
+}
+
 bool entry_table::covers(std::string_view user, std::optional<double> iat, wall_time now) const {
   const times* const stored_times = find(user);
   return stored_times != nullptr && now < stored_times->until &&

@@ -75,6 +75,7 @@ class entry_table {
   /// True if a token of the user with this `iat`, in seconds, is revoked.
   [[nodiscard]] bool covers(std::string_view user, std::optional<double> iat, wall_time now) const;
   [[nodiscard]] bool has(std::string_view user) const { return find(user) != nullptr; }
+  [[nodiscard]] std::optional<entry> entry_of(std::string_view user) const;
   /// True if the user is revoked, or would be again if the token life grew.
   [[nodiscard]] bool can_lift(std::string_view user, wall_time now) const;
   /// Returns the token life: whole days, from one day to `token_life_max`.

@@ -275,6 +275,12 @@ replica::effects replica::tick(time_point now, wall_time wall) {
   return std::exchange(effects_, {});
 }
 
+bool replica::is_pulling() const {
+  return !roster_.has_joined || std::ranges::any_of(peers_, [](const auto& peer_entry) {
+    return peer_entry.second.buckets_left != 0;
+  });
+}
+
 bool replica::is_handed_over() const {
   return table_.size() == 0 || std::ranges::any_of(peers_, [this](const auto& peer_entry) {
            const peer& peer_state = peer_entry.second;

@@ -93,6 +93,8 @@ class replica {
   /// False from the start, and from the end of a partition or a pause, until the node has pulled
   /// what its peers know.
   [[nodiscard]] bool is_current() const { return is_current_; }
+  /// True until the node has joined, and while a peer has not answered a whole pull.
+  [[nodiscard]] bool is_pulling() const;
   /// True if a peer that stays has all entries, or if the list is empty.
   [[nodiscard]] bool is_handed_over() const;
   /// True if the list `is_handed_over`, or if no peer stays.

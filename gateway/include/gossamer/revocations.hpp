@@ -38,7 +38,9 @@ class revocations {
   /// so a time in the past lifts a revocation. Waits up to 5 s for the other nodes, and returns the
   /// names of the nodes that have not confirmed the change.
   /// Errors: too_many_revocations; bad_arguments unless the user has 1 to 128 bytes; unavailable if
-  /// the server stops, 65,536 calls wait, or the store has not committed the change.
+  /// the server stops, 65,536 calls wait, or the change is applied but not saved. It is saved once
+  /// the store has committed it. Without a store, it must be in the folder, if there is one, or on
+  /// a node of another machine.
   template <class Duration>
   [[nodiscard]] task<outcome<std::vector<std::string>>> revoke(
       const std::string& user, std::chrono::sys_time<Duration> until) const {
@@ -55,8 +57,8 @@ class revocations {
   /// Returns true if a token is revoked: its user is in the list, and its time of issue `iat`
   /// (seconds since 1970) is missing or not after the call of `revoke`. Waits while a node that has
   /// joined or returned fetches the list.
-  /// Errors: unavailable after 5 s of waiting, while the node reaches fewer than `members_min`
-  /// members, or if the server stops; let the client try again.
+  /// Errors: unavailable after 5 s in which nothing of the list has arrived, while the node reaches
+  /// fewer than `members_min` members, or if the server stops; let the client try again.
   [[nodiscard]] task<outcome<bool>> covers(std::string user, std::optional<double> iat) const;
   /// Returns the number of revoked users, which is up to a second old.
   [[nodiscard]] std::size_t size() const;

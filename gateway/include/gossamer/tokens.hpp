@@ -47,6 +47,7 @@ class token_checker {
   [[nodiscard]] http::route_function for_routes() const;
 
  private:
+  friend class tokens::key_store;
   std::shared_ptr<tokens::key_store> keys_;
 };
 

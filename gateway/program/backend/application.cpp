@@ -7,6 +7,7 @@
 #include "gateway/program/backend/context.hpp"
 #include "gateway/program/backend/removals.hpp"
 #include "gateway/program/backend/room_presence.hpp"
+#include "gateway/tokens/key_store.hpp"
 
 namespace gossamer::backend {
 namespace {
@@ -57,6 +58,13 @@ application::~application() {
 
 std::function<void(const admin_command&)> application::admin_commands() const {
   return [app = context_](const admin_command& action) { run_as_api_command(*app, action); };
+}
+
+std::function<bool()> application::key_check() const {
+  return [weak_app = std::weak_ptr(context_)] {
+    const auto app = weak_app.lock();
+    return app == nullptr || !app->checker || tokens::key_store::of(*app->checker).has_loaded();
+  };
 }
 
 void application::finish() {

@@ -1,6 +1,7 @@
 // Resolves the servers' and the local addresses, and sets up TLS, once before a load test begins.
 #include "gateway/program/bench/network.hpp"
 
+#include "runtime/base/small_file.hpp"
 #include "runtime/base/system_authorities.hpp"
 #include "runtime/base/unique_fd.hpp"
 
@@ -61,7 +62,10 @@ network::network(const settings& config) : tls_(nullptr, SSL_CTX_free) {
       }
       SSL_CTX_set_default_verify_paths(tls_.get());
     } else if (SSL_CTX_load_verify_file(tls_.get(), config.ca_file.c_str()) != 1) {
-      throw std::invalid_argument(config.ca_file + ": no certificate can be read from it");
+      const auto text = read_plain_file(config.ca_file);
+      throw std::invalid_argument(!text && text.error().is_utf16
+                                      ? text.error().text
+                                      : config.ca_file + ": no certificate can be read from it");
     }
   }
   for (const url& location : config.urls) servers_.push_back(resolve(location));

@@ -7,6 +7,7 @@
 #include "gateway/program/cli/bench_options.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/stop_signals.hpp"
+#include "runtime/base/small_file.hpp"
 
 #include <csignal>
 #include <cstdio>
@@ -43,9 +44,21 @@ class progress_display {
   const bool is_terminal_ = ::isatty(STDERR_FILENO) != 0;
 };
 
-std::invalid_argument cannot_write(const std::string& file) {
-  return std::invalid_argument(
-      fmt::format("{}: cannot be written: {}", file, std::system_category().message(errno)));
+std::invalid_argument cannot_write(const std::string& file, error_code error = last_error()) {
+  return std::invalid_argument(fmt::format("{}: cannot be written: {}", file, error.message()));
+}
+
+/// A symbolic link, a pipe or a device must not be replaced, so it is written in place. So is a
+/// file in a folder that takes no new ones.
+void write_report(const std::string& file, const std::string& page) {
+  std::error_code ignored;
+  const auto status = std::filesystem::symlink_status(file, ignored);
+  if (!exists(status) || is_regular_file(status)) {
+    const error_code error = write_file(file, page).error();
+    if (!error) return;
+    if (error != boost::system::errc::permission_denied) throw cannot_write(file, error);
+  }
+  if (!(std::ofstream(file) << page).flush()) throw cannot_write(file);
 }
 
 /// Throws if the report cannot be written. This is checked before the test, so that the test's
@@ -60,10 +73,7 @@ void check_writable(const std::string& file) {
 template <class Outcome>
 int print_results(const bench_options& options, const Outcome& results, bool has_passed) {
   fmt::print("{}", options.prints_json ? to_json(results) + "\n" : bench::text_report(results));
-  if (!options.report_file.empty()) {
-    std::ofstream page(options.report_file);
-    if (!(page << bench::html_report(results)).flush()) throw cannot_write(options.report_file);
-  }
+  if (!options.report_file.empty()) write_report(options.report_file, bench::html_report(results));
   if (results.interrupted) return test_interrupted;
   return has_passed ? 0 : test_failed;
 }

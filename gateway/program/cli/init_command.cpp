@@ -8,14 +8,12 @@
 #include "gossamer/ascii.hpp"
 #include "runtime/base/base64.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/base/unique_fd.hpp"
+#include "runtime/base/small_file.hpp"
 
 #include <algorithm>
-#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <system_error>
-#include <unistd.h>
 
 namespace gossamer::cli {
 namespace {
@@ -111,20 +109,6 @@ std::string shell_word(const std::string& text) {
   return word;
 }
 
-void write_new_file(const std::string& path, const std::string& text) {
-  const unique_fd file(
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
-  if (!file && errno == EEXIST)
-    throw std::runtime_error(path + " exists already, and stays as it is");
-  if (!file) throw std::system_error(errno, std::generic_category(), path);
-  errno = ENOSPC;  // A short write sets no error.
-  if (::write(file.get(), text.data(), text.size()) == std::ssize(text) && ::fsync(file.get()) == 0)
-    return;
-  const int error = errno;
-  (void)::unlink(path.c_str());
-  throw std::system_error(error, std::generic_category(), path);
-}
-
 }  // namespace
 
 std::optional<int> run_init_command(int argc, char** argv) {
@@ -160,7 +144,12 @@ std::optional<int> run_init_command(int argc, char** argv) {
     choices.state_dir = std::filesystem::absolute(choices.state_dir).lexically_normal();
   const std::string text = config_text(choices);
   check_config_text(text);
-  write_new_file(choices.file, text);
+  const auto file = write_file(choices.file, text, {.is_private = true, .keeps_existing = true});
+  // The file may be there although its folder takes no draft.
+  if (std::error_code ignored; !file && (file.error() == boost::system::errc::file_exists ||
+                                         std::filesystem::exists(choices.file, ignored)))
+    throw std::runtime_error(choices.file + " exists already, and stays as it is");
+  if (!file) throw std::runtime_error(choices.file + ": " + file.error().message());
   const std::string launcher = choices.seeds.empty() && choices.node_count > 1
                                    ? fmt::format("cluster --nodes {} -- ", choices.node_count)
                                    : "";

@@ -105,12 +105,22 @@ fs::path known_folder(const fs::path& root, const std::vector<std::string>& mark
   return {};
 }
 
+fs::path new_folder(const fs::path& root, const std::vector<std::string>& marks,
+                    std::uint16_t port) {
+  return root / fmt::format("{}-{}", port, marks.front());
+}
+
+bool is_disk_full(const std::runtime_error& error) {
+  const auto* const cause = dynamic_cast<const std::system_error*>(&error);
+  return cause != nullptr && (cause->code().value() == ENOSPC || cause->code().value() == EDQUOT);
+}
+
 // Returns the known folder, or else a new one, and leads all marks to it.
 fs::path folder_with_marks(const fs::path& root, const std::vector<std::string>& marks,
                            std::uint16_t port) {
   const fs::path links = root / "marks";
   fs::path folder = known_folder(root, marks);
-  if (folder.empty()) folder = root / fmt::format("{}-{}", port, marks.front());
+  if (folder.empty()) folder = new_folder(root, marks, port);
   fs::create_directories(folder);
   fs::create_directories(links);
   for (const std::string& mark : marks) {
@@ -128,7 +138,7 @@ void move_lists(const fs::path& source, const fs::path& target) {
   for (const char* const name : {"revocations", "room-revocations"}) {
     if (!fs::exists(source / name) || fs::exists(target / name)) continue;
     const auto content = read_whole_file(source / name);
-    const auto saved = content ? replace_file(target / name, *content) : content.error();
+    const auto saved = content ? write_file(target / name, *content) : content.error();
     if (!saved) throw std::runtime_error((source / name).string() + ": " + saved.error().message());
     fs::remove(source / name);
   }
@@ -176,6 +186,10 @@ std::string open_state_folder(const settings& config, const node_start& start, c
     // What an earlier start has saved still counts, also on a disk that cannot be written.
     if (folder.empty())
       folder = known_folder(folder_of_backends(), marks_of(config.backend, start));
+    // The lists make the folder when the disk has room again, and the next start marks it.
+    if (folder.empty() && is_disk_full(error))
+      folder =
+          new_folder(folder_of_backends(), marks_of(config.backend, start), start.clients.port);
     // A store keeps the lists too.
     if (!config.has_store() || !folder.empty())
       log.warn("revocations will not survive a restart: {}; set cluster_state_dir", error.what());

@@ -3,6 +3,7 @@
 #include "gateway/program/npm_child/worker_group.hpp"
 
 #include "gateway/cluster/secret.hpp"
+#include "gateway/control/socket_path.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
@@ -12,7 +13,6 @@
 #include <array>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <fstream>
 #include <stdexcept>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -75,40 +75,30 @@ bool remove_if_unused(const fs::path& path) {
 /// Writes a file so that other processes see its whole content, or no file. The file stays locked
 /// while the returned descriptor is open.
 unique_fd publish_file(const fs::path& path, std::string_view content) {
-  const fs::path draft = path.parent_path() / fmt::format("draft-{}", ::getpid());
-  unique_fd file = open_locked(draft, O_WRONLY | O_CREAT | O_TRUNC, LOCK_EX);
-  if (::write(file.get(), content.data(), content.size()) != std::ssize(content) ||
-      ::rename(draft.c_str(), path.c_str()) != 0) {
-    throw std::runtime_error(
-        fmt::format("cannot write {}: {}", path.string(), last_error().message()));
-  }
-  return file;
+  auto file = write_file(path, content, {.is_private = true, .is_locked = true});
+  if (file) return std::move(*file);
+  throw std::runtime_error(
+      fmt::format("cannot write {}: {}", path.string(), file.error().message()));
 }
 
 bool is_missing(const fs::path& path) {
   return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
 }
 
-/// Makes the folder, and throws unless it is private to this user. Another user may have made the
-/// folder since it was removed.
-void make_private_folder(const fs::path& path) {
-  fs::create_directories(path.parent_path());
-  (void)::mkdir(path.c_str(), S_IRWXU);
+/// Makes the folder, and returns false unless it is private to this user. Another user may have
+/// made the folder since it was removed.
+bool make_private(const fs::path& path) {
+  if (std::error_code ignored; is_missing(path)) {
+    fs::create_directories(path.parent_path(), ignored);
+    (void)::mkdir(path.c_str(), S_IRWXU);
+  }
   struct stat status{};
-  if (::lstat(path.c_str(), &status) != 0 || !S_ISDIR(status.st_mode) ||
-      status.st_uid != ::geteuid() || (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    throw std::runtime_error(path.string() + " is not private to this user");
+  return ::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
+         status.st_uid == ::geteuid() && (status.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
-/// Returns true if a worker listens in the folder. The kernel lists a socket even after its file
-/// has gone.
-bool has_listener(const fs::path& folder) {
-  std::ifstream table("/proc/net/unix");
-  const std::string prefix = " " + folder.string() + "/";
-  for (std::string line; std::getline(table, line);) {
-    if (line.contains(prefix)) return true;
-  }
-  return false;
+void make_private_folder(const fs::path& path) {
+  if (!make_private(path)) throw std::runtime_error(path.string() + " is not private to this user");
 }
 
 std::string with_suffix(std::string name, std::string_view mark, long number) {
@@ -129,7 +119,8 @@ std::uint16_t first_free_port(const std::string& host, std::uint16_t first) {
 }
 
 worker_group::worker_group(fs::path folder, std::string application, std::string description)
-    : folder_(std::move(folder)),
+    : first_folder_(std::move(folder)),
+      folder_(first_folder_),
       application_(std::move(application)),
       description_(std::move(description)) {
   constexpr seconds repair_time_max{3};
@@ -142,7 +133,8 @@ worker_group::worker_group(fs::path folder, std::string application, std::string
   folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
   read_members();
   for (const auto until = clock::now() + repair_time_max;
-       (seeds_.empty() || lacks_secret()) && has_listener(folder_) && clock::now() < until;
+       (seeds_.empty() || lacks_secret()) && control::has_socket_at(folder_ / "") &&
+       clock::now() < until;
        read_members()) {
     std::this_thread::sleep_for(milliseconds(20));
   }
@@ -230,8 +222,13 @@ void worker_group::write_files() {
 }
 
 void worker_group::repair(const logger& log) {
+  const fs::path parent = first_folder_.parent_path();
+  folder_ = make_private(parent) ? first_folder_
+                                 : "/dev/shm" / parent.filename() / first_folder_.filename();
   const bool lacks_description = !description_.empty() && is_missing(folder_ / "about");
-  if (!is_missing(member_path()) && !lacks_secret() && !lacks_description) return;
+  // A member's file is unlocked if the member has been in the other folder since.
+  const bool lacks_member = is_missing(member_path()) || remove_if_unused(member_path());
+  if (!lacks_member && !lacks_secret() && !lacks_description) return;
   try {
     make_private_folder(folder_.parent_path());
     fs::create_directory(folder_);

@@ -10,7 +10,8 @@
 //
 // The kernel drops the locks of a process that dies. The locks also keep systemd-tmpfiles from
 // removing the files. If something else removes the files, the members write them again, and a new
-// worker waits until they are back.
+// worker waits until they are back. While PARENT cannot be made or trusted, new workers look in
+// /dev/shm, so the members write their files there.
 //
 // Runs on: the main thread.
 // Errors: throws std::runtime_error with a sentence for the operator.
@@ -47,7 +48,8 @@ class worker_group {
   [[nodiscard]] bool lacks_secret() const;
   [[nodiscard]] std::filesystem::path member_path() const;
 
-  const std::filesystem::path folder_;
+  const std::filesystem::path first_folder_;
+  std::filesystem::path folder_;
   const std::string application_;
   const std::string description_;
   std::string address_;

@@ -58,6 +58,10 @@ TEST_F(OwnSecret, IsRandomAndPrivate) {
 TEST_F(OwnSecret, IsTheSameForNodesThatStartAtOnce) {
   for (int round = 0; round < 20; ++round) {
     std::filesystem::remove_all(folder);
+    if (round % 2 != 0) {  // Release 0.8 leaves an empty file on a full disk.
+      (void)key_of_new_node();
+      std::filesystem::resize_file(file, 0);
+    }
     std::array<membership::aead_key, 4> keys{};
     std::latch start(keys.size());
     {
