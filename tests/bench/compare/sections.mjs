@@ -4,7 +4,8 @@ import { whole } from '../lib/tables.mjs';
 
 const spare_files = 1000; // for all that is not a client
 const descriptor_rules = fs.readFileSync(new URL('../../../gateway/http/descriptor_share.hpp', import.meta.url), 'utf8');
-// gossamer closes connections beyond this share of the file limit.
+const own_files = 100;
+// gossamer refuses clients beyond this share of the file limit, which includes its own files.
 const clients_share = 1 - 1 / Number(/descriptors_per_spare = (\d+);/.exec(descriptor_rules)[1]);
 
 const cpu = (result) => result.server?.cpu_us_per_unit;
@@ -14,7 +15,7 @@ const latency = (member) => (result) => (result.latency.count > 0 ? result.laten
 /** The most connections that the file limit and the ports of one address allow, in thousands. */
 export function connectionsMax(file_limit) {
   const [lowest, highest] = fs.readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').trim().split(/\s+/).map(Number);
-  const most = Math.min(Math.min(file_limit, highest - lowest) - spare_files, file_limit * clients_share);
+  const most = Math.min(Math.min(file_limit, highest - lowest) - spare_files, file_limit * clients_share - own_files);
   return Math.max(500, Math.floor(most / 1000) * 1000);
 }
 
