@@ -99,7 +99,7 @@ class Utf16(Case):
                       (f'--cluster-secret={SECRET}', f'--cluster-key-files={file}'), (f'--store-file={file}',),
                       (f'--admin-ui-password-file={file}',), (f'--tls-cert={file}', f'--tls-key={file}'),
                       (*backend, f'--auth-secret-file={file}'), (*backend, f'--api-key-file={file}'),
-                      (*backend, f'--auth-jwks={file}')):
+                      (*backend, f'--auth-jwks={file}'), ('--redis=rediss://127.0.0.1:1', f'--redis-ca-file={file}')):
             for command in (start, ('cluster', '--check', '--')):
                 with self.subTest(command=command, flags=flags):
                     ended = run(*command, *flags, XDG_RUNTIME_DIR=str(self.folder))
