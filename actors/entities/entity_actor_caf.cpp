@@ -73,6 +73,7 @@ void entity_actor::on_timer(time_point) {
       return proceed();
     case activity::turn: return take_turn();
     case activity::store: return save();  // The last attempt found no free thread.
+    case activity::pause: return resume([] {});
     case activity::copy: return resume([this] { end_write(call_status::unknown); });
     case activity::coroutine:
       if (!table_.is_closing() && home().now() < busy_since_ + time_to_move()) return arm_timer();
@@ -92,8 +93,9 @@ void entity_actor::proceed() {
     table_.await_turn(*this);
   }
   if (is_busy() || !wants_stop_ || !waiting_.empty()) return arm_timer();
-  if (state_.is_unsaved() && type().save && table_.is_closing()) ++type_->unsaved;
+  if (state_.is_unsaved() && type().has_store() && table_.is_closing()) ++type_->unsaved;
   run_stop_hook(table_.is_closing() ? entity_stop::server_stopped : entity_stop::idle);
+  if (table_.is_closing()) type_->on_entity_closed();
   end();
 }
 
@@ -104,7 +106,7 @@ bool entity_actor::run_batch() {
   if (batch_rest_ == 0) batch_rest_ = waiting_.size();
   while (!is_busy()) {
     if (!waiting_.empty() && !home().has_entity_time()) {
-      if (!type().save && !copies_changes()) batch_rest_ = 0;
+      if (!type().has_store() && !copies_changes()) batch_rest_ = 0;
       return false;
     }
     if (!run_next(wall)) break;
@@ -306,7 +308,7 @@ duration entity_actor::time_to_move() const {
 // Sets the actor's one timer: to the timeout of its activity if it is busy, and otherwise to its
 // next load, entity timer, save or idle stop.
 void entity_actor::arm_timer() {
-  if (busy_with_ == activity::store) return;
+  if (busy_with_ == activity::store || busy_with_ == activity::pause) return;
   cancel();
   awaits_idleness_ = false;
   const auto& limits = type().limits;
@@ -322,7 +324,7 @@ void entity_actor::arm_timer() {
   if (!may_act()) return;
   if (!state_.exists() && state_.wants_load) return home().arm(*this, retry_at_);
   // An entity without a state lives on only to remember the fence of its failed save.
-  const duration default_idle = type().save ? default_idle_time : duration::zero();
+  const duration default_idle = type().has_store() ? default_idle_time : duration::zero();
   const duration idle_time = !state_.exists()    ? limits.timeout
                              : limits.idle_after ? *limits.idle_after
                                                  : default_idle;

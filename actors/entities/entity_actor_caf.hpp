@@ -2,8 +2,8 @@
 // three source files run the handlers and timers, keep the state, and find cycles of calls.
 //
 // An entity is *busy* while it waits for a coroutine handler, for the store, or for its copies on
-// other nodes, or for a later turn because the lane's entities have used up their time. A *nested*
-// call is one that another entity's handler awaits.
+// other nodes, for a later turn because the lane's entities have used up their time, or for its
+// next attempt at a last save. A *nested* call is one that another entity's handler awaits.
 //
 // A coroutine that takes too long is *abandoned*: it keeps the state that it works on, and the
 // entity continues with a snapshot from before the coroutine.
@@ -73,7 +73,7 @@ class entity_actor final : public lean_actor,
         table_(*table),
         type_(std::move(type)),
         shard_(shard),
-        state_(*this, {type_->has_copies(), static_cast<bool>(type_->definition().load),
+        state_(*this, {type_->has_copies(), type_->definition().has_store(),
                        type_->definition().stores_timers}) {}
 
   [[nodiscard]] const char* name() const override { return "entity"; }
@@ -133,8 +133,7 @@ class entity_actor final : public lean_actor,
     caf::strong_actor_ptr kept_actor;
     std::optional<moved_entity> snapshot;
   };
-  enum class activity : std::uint8_t { none, store, copy, coroutine, turn };
-  enum class save_result : std::uint8_t { saved, refused, threw };
+  enum class activity : std::uint8_t { none, store, pause, copy, coroutine, turn };
 
   [[nodiscard]] const entity_definition& type() const { return type_->definition(); }
   [[nodiscard]] entity_home::shard_status& shard() const { return table_.status_of(shard_); }
@@ -193,12 +192,12 @@ class entity_actor final : public lean_actor,
   [[nodiscard]] bool holds_answers() const;
   void persist();
   void load(std::uint64_t fence);
+  void on_loaded(const entity_access& outcome);
   void save();
-  void on_saved(save_result outcome, const std::string& error);
+  void on_saved(const entity_access& outcome);
   void copy();
   void end_write(std::optional<entities::call_status> forced_status = std::nullopt);
-  template <class Work>
-  [[nodiscard]] bool run_in_pool(Work work);
+  [[nodiscard]] bool use_store(entity_access request);
 
   // These functions find entities that wait for each other.
   void look_for_cycle();

@@ -2,11 +2,9 @@
 //
 // The store refuses a save whose fence is below that of a later load.
 #include "actors/entities/entity_actor_caf.hpp"
-#include "actors/handlers/user_call.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 #include <string>
 
 namespace gossamer::detail {
@@ -17,7 +15,7 @@ using entities::call_status;
 // can run now.
 bool entity_actor::make_state() {
   if (!read_moved()) {
-    if (!type().load || state_.is_unsaved()) {
+    if (!type().has_store() || state_.is_unsaved()) {
       refuse_waiting();
       return false;
     }
@@ -25,7 +23,7 @@ bool entity_actor::make_state() {
   }
   if (value_ != nullptr) return true;
   const std::uint64_t term = shard().term;
-  if (type().load) {
+  if (type().has_store()) {
     load(term);
     return false;
   }
@@ -75,7 +73,7 @@ void entity_actor::erase_state(entity_stop reason) {
 bool entity_actor::holds_answers() const {
   return state_.is_unsaved() &&
          (copies_changes() ||
-          (type().save && (type().limits.saves_before_answer || state_.is_erased())));
+          (type().has_store() && (type().limits.saves_before_answer || state_.is_erased())));
 }
 
 // Sends the answers that need not wait, and begins a save or a copy if one is due.
@@ -88,7 +86,7 @@ void entity_actor::persist() {
   const bool is_holding = holds_answers();
   if (!is_holding) answer_held();
   if (is_holding && type_->has_copies()) return copy();
-  if (!state_.is_unsaved() || !type().save) {
+  if (!state_.is_unsaved() || !type().has_store()) {
     save_at_ = time_point::max();
     return;
   }
@@ -138,96 +136,82 @@ std::optional<moved_entity> entity_actor::leave() {
 
 // -- the store ------------------------------------------------------------------------------------
 
-// Runs `work` on the blocking pool, and then the function that it returns on the entity's lane.
-// Returns false if the pool refuses the work.
-template <class Work>
-bool entity_actor::run_in_pool(Work work) {
-  const auto error = type_->run_blocking([this, work, lane = home().shared_from_this(),
-                                          self = caf::strong_actor_ptr(ctrl())]() mutable {
-    (void)lane->post([this, continuation = work(), self = std::move(self)] {
-      if (type_ != nullptr) resume(continuation);
+// Begins a load or a save, whose outcome returns to the entity's lane. Returns false if the
+// blocking pool refuses the work.
+bool entity_actor::use_store(entity_access request) {
+  request.done = [this, lane = home().shared_from_this(),
+                  self = caf::strong_actor_ptr(ctrl())](entity_access outcome) mutable {
+    (void)lane->post([this, outcome = std::move(outcome), self = std::move(self)] {
+      if (type_ == nullptr) return;
+      resume([&] {
+        outcome.kind == entity_access::purpose::load ? on_loaded(outcome) : on_saved(outcome);
+      });
     });
-  });
-  return !error;
+  };
+  return !type_->use_store(std::move(request));
 }
 
 void entity_actor::load(std::uint64_t fence) {
   GOSSAMER_CHECK(!state_.exists());  // A load must not overwrite a state.
   if (fence <= state_.fence())
     return refuse_waiting();  // A failed save with the old fence may still reach the store.
-  const std::uint64_t proposal = std::max(fence, shard().issued_fence);
-  const auto work = [this, type = type_, proposal]() -> std::function<void()> {
-    std::uint64_t issued = proposal;
-    try {
-      const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null.
-      std::string text;
-      const auto loaded = type->definition().load(key_, issued, text);
-      const auto timers = entities::entity_timers::from_text(text);
-      if (!timers) throw std::runtime_error("its timers are not a text that save_with_timers got");
-      return [this, issued, loaded, timers] {
-        shard().issued_fence = std::max(shard().issued_fence, issued);
-        value_ = loaded;
-        state_.set_loaded(issued, *timers);
-        start_cause_ = entity_start::loaded;
-      };
-    } catch (...) {
-      return [this, proposal, error = text_of(std::current_exception())] {
-        // The store may have raised the fence before the load failed.
-        if (this->type().limits.uses_store)
-          shard().issued_fence = std::max(shard().issued_fence, proposal + 1);
-        warn("was not loaded", error);
-        refuse_waiting();
-      };
-    }
-  };
-  if (!run_in_pool(work)) return refuse_waiting();
+  if (!use_store({.key = key_, .fence = std::max(fence, shard().issued_fence)}))
+    return refuse_waiting();
   set_busy(activity::store);
 }
 
+void entity_actor::on_loaded(const entity_access& outcome) {
+  const auto timers = entities::entity_timers::from_text(outcome.timers.text);
+  // The store may have raised the fence before the load failed.
+  const std::uint64_t issued = outcome.fence + (outcome.error && type().store ? 1 : 0);
+  shard().issued_fence = std::max(shard().issued_fence, issued);
+  if (outcome.error || !timers) {
+    warn("was not loaded",
+         outcome.error.value_or("its timers are not a text that save_with_timers got"));
+    return refuse_waiting();
+  }
+  value_ = outcome.state;
+  state_.set_loaded(outcome.fence, *timers);
+  start_cause_ = entity_start::loaded;
+}
+
 void entity_actor::save() {
-  constexpr duration pool_retry_pause = milliseconds(200);
+  using purpose = entity_access::purpose;
   stored_timers timers{state_.timers.text(), {}};
   if (!state_.timers.empty())
     timers.due_ms = static_cast<std::int64_t>(state_.timers.next().due / 1000);
-  const auto work = [this, type = type_, state = value_, fence = state_.fence(), timers,
-                     erases =
-                         state_.is_erased() && type().limits.erase]() -> std::function<void()> {
-    try {
-      const entity_definition& hooks = type->definition();
-      const bool is_saved =
-          erases ? hooks.limits.erase(key_, fence) : hooks.save(key_, state.get(), fence, timers);
-      return [this, is_saved] {
-        on_saved(is_saved ? save_result::saved : save_result::refused,
-                 "the store has a higher fence");
-      };
-    } catch (...) {
-      return [this, error = text_of(std::current_exception())] {
-        on_saved(save_result::threw, error);
-      };
-    }
-  };
   set_busy(activity::store);
-  if (!run_in_pool(work)) home().arm(*this, pool_retry_pause);
+  const purpose kind = state_.is_erased() ? purpose::erase : purpose::save;
+  if (use_store({kind, key_, state_.fence(), value_, timers})) return;
+  // The pause grows with the entities, so that together they make at most 100,000 attempts a
+  // second.
+  const std::size_t spread_ms = 200 + type_->entities / 50;
+  home().arm(*this, milliseconds(100 + home().random().next() % spread_ms));
 }
 
 // Handles the end of a save. After a failure the entity usually drops its state, and asks for a
 // higher fence with which to load again.
-void entity_actor::on_saved(save_result outcome, const std::string& error) {
-  if (outcome == save_result::saved) return end_write();
-  warn("was not saved", error);
+void entity_actor::on_saved(const entity_access& outcome) {
+  if (!outcome.error && !outcome.is_refused) return end_write();
+  warn("was not saved", outcome.error.value_or("the store has a higher fence"));
   const bool has_answered = !holds_answers();
-  // The calls are already answered, so the entity keeps its state and saves again when it is idle.
-  if (outcome == save_result::threw && has_answered && !table_.is_closing()) {
+  // The calls are already answered, so the entity keeps its state. It saves again when it is idle,
+  // or until the time of its server's stop is over.
+  if (outcome.error && has_answered && !table_.is_closing()) {
     wants_stop_ = must_reload_ = false;
     return;
   }
+  if (outcome.error && has_answered && !type_->is_time_frozen) {
+    set_busy(activity::pause);
+    return home().arm(*this, retry_pause);
+  }
   if (has_answered && table_.is_closing()) ++type_->unsaved;
-  if (outcome == save_result::refused && has_answered && state_.unsaved_calls() != 0)
+  if (outcome.is_refused && has_answered && state_.unsaved_calls() != 0)
     count_lost(state_.unsaved_calls());
   state_.drop();
   retry_at_ = home().now() + retry_pause;
   type_->renew(shard_, state_.fence());
-  answer_held(outcome == save_result::refused ? call_status::unavailable : call_status::unknown);
+  answer_held(outcome.is_refused ? call_status::unavailable : call_status::unknown);
 }
 
 void entity_actor::reload() {

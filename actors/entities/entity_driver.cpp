@@ -53,7 +53,7 @@ entity_definition checked_type(entity_definition type) {
     problem = "erase needs load and save";
   } else if (limits.copies < 1 || limits.copies > 3) {
     problem = "copies must be 1 to 3";
-  } else if (limits.needs_quorum && (limits.copies < 2 || type.save)) {
+  } else if (limits.needs_quorum && (limits.copies < 2 || type.has_store())) {
     problem = "needs_quorum needs 2 or 3 copies, and no store";
   } else if (limits.move_timeout.count() <= 0 || limits.move_timeout > std::chrono::hours(24)) {
     problem = "move_timeout must be from 1 ms to 24 hours";
@@ -69,6 +69,21 @@ entity_definition checked_type(entity_definition type) {
   }
   if (problem == nullptr) return type;
   throw std::invalid_argument("gossamer: entities '" + type.name + "': " + problem);
+}
+
+// Serves a request with the application's own functions.
+void call_hook(const entity_definition& type, entity_access& request) try {
+  if (request.kind == entity_access::purpose::load) {
+    const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null.
+    request.state = type.load(request.key, request.fence, request.timers.text);
+  } else if (request.kind == entity_access::purpose::erase && type.limits.erase) {
+    request.is_refused = !type.limits.erase(request.key, request.fence);
+  } else {
+    request.is_refused =
+        !type.save(request.key, request.state.get(), request.fence, request.timers);
+  }
+} catch (...) {
+  request.error = text_of(std::current_exception());
 }
 
 }  // namespace
@@ -114,7 +129,7 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
       is_host_(nodes == nullptr),
       core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout}) {
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
-  if (nodes != nullptr && type_.limits.copies > 1 && !type_.save)
+  if (nodes != nullptr && type_.limits.copies > 1 && !type_.has_store())
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
   if (is_host_ && type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
   set_handler(entity_erase_event, {/*changes_state=*/true, [](void*, entity& self, const args&) {
@@ -164,7 +179,7 @@ std::optional<node::leftover> entity_driver::left_over() const {
   // Peers that keep no copies still take the entities, which are then not lost.
   const bool has_given_all =
       entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
-  if (!type_.save && !has_given_all) {
+  if (!type_.has_store() && !has_given_all) {
     const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
     const bool has_records = has_copies() && !copies_->has_given_records();
     const std::size_t sent_count = has_records ? 0 : core_.owners().in_transit_count();
@@ -203,7 +218,10 @@ void entity_driver::close_tables(std::function<void()> done) {
 void entity_driver::close() {
   is_cleared_ = true;
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
-    post_to_table(static_cast<shard_index>(i), 0, [](entity_table& table) { table.clear(); });
+    post_to_table(static_cast<shard_index>(i), 0, [this](entity_table& table) {
+      table.clear();
+      if (type_.store) type_.store->clear();
+    });
   }
   post_to_service([this](time_point) {
     if (has_copies()) copies_->close();
@@ -397,7 +415,8 @@ void entity_driver::import(shard_index shard, bytes moved) {
 }
 
 void entity_driver::reload(shard_index shard) {
-  if (type_.load) post_to_table(shard, 0, [shard](entity_table& table) { table.reload(shard); });
+  if (type_.has_store())
+    post_to_table(shard, 0, [shard](entity_table& table) { table.reload(shard); });
 }
 
 // -- for the tables -------------------------------------------------------------------------------
@@ -411,6 +430,17 @@ error_code entity_driver::run_blocking(std::function<void()> work) {
   const error_code error = run_blocking_([packaged_work] { (*packaged_work)(); });
   if (!error) (void)completion.wait_for(seconds(2));
   return error;
+}
+
+error_code entity_driver::use_store(entity_access request) {
+  if (type_.store) {
+    type_.store->add(std::move(request), std::bind_front(&entity_driver::run_blocking, this));
+    return {};
+  }
+  return run_blocking([this, self = shared_from_this(), request = std::move(request)]() mutable {
+    call_hook(type_, request);
+    std::move(request).finish();
+  });
 }
 
 void entity_driver::on_executed(const entities::call_ticket& ticket, call_status status,

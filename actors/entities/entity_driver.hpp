@@ -33,7 +33,7 @@ class entity_driver final : public node::service_driver,
                             public entity_table::owner,
                             private entities::sharding::driver {
  public:
-  using blocking_runner = std::function<error_code(std::function<void()>)>;
+  using blocking_runner = entity_store::blocking_runner;
 
   /// `nodes` is null without a cluster.
   /// Errors: throws std::invalid_argument for a bad name or option.
@@ -79,6 +79,7 @@ class entity_driver final : public node::service_driver,
   }
   static void answer(caller origin, entities::call_status status, bytes values);
   void set_handler(std::string_view event, entity_handler handler);
+  [[nodiscard]] error_code run_blocking(std::function<void()> work);
 
   // Run on: the service lane.
   [[nodiscard]] time_point turn(time_point now) override;
@@ -111,7 +112,8 @@ class entity_driver final : public node::service_driver,
   // The tables call these functions of `entity_table::owner`.
   [[nodiscard]] std::shared_ptr<const entity_handler> handler(
       std::string_view event) const override;
-  [[nodiscard]] error_code run_blocking(std::function<void()> work) override;
+  [[nodiscard]] error_code use_store(entity_access request) override;
+  void on_entity_closed() override { on_progress(); }
   void on_executed(const entities::call_ticket& ticket, entities::call_status status,
                    bytes values) override;
   void on_stopped(shards::shard_index shard, std::vector<bytes> parts) override;

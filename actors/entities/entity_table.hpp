@@ -11,6 +11,7 @@
 // Limits: `entities_max` in all lanes together. `sharding` bounds the calls that wait.
 #pragma once
 
+#include "actors/entities/entity_store.hpp"
 #include "gossamer/entities.hpp"
 #include "runtime/entities/record_node.hpp"
 #include "runtime/entities/sharding.hpp"
@@ -42,7 +43,10 @@ class entity_table {
     /// Returns the event's handler, or null.
     [[nodiscard]] virtual std::shared_ptr<const entity_handler> handler(
         std::string_view event) const = 0;
-    [[nodiscard]] virtual error_code run_blocking(std::function<void()> work) = 0;
+    /// Begins a load or a save. Errors: as `blocking_pool::run`.
+    [[nodiscard]] virtual error_code use_store(entity_access request) = 0;
+    /// A closing table is done with an entity, which extends the time of the stop.
+    virtual void on_entity_closed() = 0;
     // The next three functions reach their namesakes in `sharding`, in the order of the calls.
     virtual void on_executed(const entities::call_ticket& ticket, entities::call_status status,
                              bytes answer) = 0;

@@ -4,7 +4,8 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/history/database/stored_readers.hpp"
-#include "runtime/history/database/stored_removal.hpp"
+
+#include <algorithm>
 
 namespace gossamer::detail {
 
@@ -51,6 +52,8 @@ void stored_history::on_roster(const cluster::roster& members) {
   is_first_node_ = std::ranges::none_of(members.peers, [&members](const auto& peer) {
     return peer.serves() && peer.id < members.self;
   });
+  // A node that has gone has taken its schedule with it.
+  schedule_.set_first_node(is_first_node_);
   count_members_without(members);
   request_turn();
 }
@@ -104,7 +107,10 @@ void stored_history::write(std::vector<storage::log_write> writes) {
         [this](auto receipts, auto fault) {
           if (fault) return calls_.fail_write(*fault, service_lane().now());
           const auto pushes = calls_.end_write(std::move(receipts), service_lane().now());
-          for (const auto& push : pushes) feeds_.publish(push);
+          for (const auto& push : pushes) {
+            feeds_.publish(push);
+            schedule_.add(push.room, service_lane().now() + room_history::visit_pause);
+          }
           const std::lock_guard lock(mutex_);
           for (const auto& push : pushes)
             status_.stored.published += push.row.content.empty() ? 0 : 1;
@@ -129,43 +135,64 @@ void stored_history::read(std::vector<storage::log_range> ranges) {
       });
 }
 
-std::optional<std::string> stored_history::remove_old(storage::session& session,
-                                                      const std::string& after) const {
-  auto rooms = session.rooms(options_.nsp, after, room_history::removal_rooms_max);
-  auto next = rooms.size() < room_history::removal_rooms_max ? std::nullopt
-                                                             : std::optional(rooms.back().room);
+stored_history::maintenance stored_history::remove_old(storage::session& session,
+                                                       std::vector<std::string> rooms,
+                                                       std::optional<std::uint64_t> pass_position) {
+  const auto earlier_rules = rules_.recorded();
+  for (const std::string& warning : rules_.compare(session.rules(options_.nsp)))
+    service_lane().log().warn("history: {}", warning);
+  if (const auto rows = rules_.unrecorded(); !rows.empty())
+    session.record_rules(options_.nsp, rows);
+  rules_.set_recorded();
+  maintenance outcome{rules_.recorded() != earlier_rules};
+  if (pass_position) {
+    const auto page = session.filled_rooms(options_.nsp, *pass_position,
+                                           room_history::removal_schedule::batch_size);
+    rooms.append_range(page.names);
+    outcome.last_id = page.last_id;
+  }
   // Rooms without a history on this node keep their entries, because their pattern may be missing
   // from the options by mistake.
-  std::erase_if(rooms,
-                [this](const auto& summary) { return !has_history(options_, summary.room); });
-  const auto removals = room_history::removals_for(rooms, rules_);
-  return !removals.empty() && session.remove(options_.nsp, removals) ? after : next;
+  std::erase_if(rooms, [this](const std::string& room) { return !has_history(options_, room); });
+  // All nodes lock rooms in the same order, so they cannot deadlock.
+  std::ranges::sort(rooms);
+  rooms.erase(std::ranges::unique(rooms).begin(), rooms.end());
+  outcome.plan = room_history::plan_removals(session.rooms(options_.nsp, rooms), rules_);
+  outcome.has_more =
+      !outcome.plan.removals.empty() && session.remove(options_.nsp, outcome.plan.removals);
+  return outcome;
+}
+
+// The pause after a deletion lets the writers of other nodes in. Rooms that become due within a
+// second share a batch.
+duration stored_history::reschedule(const maintenance& outcome, time_point now) {
+  if (outcome.have_rules_changed) schedule_.set_first_node(is_first_node_);
+  for (const auto& [room, wait] : outcome.plan.later_rooms) schedule_.add(room, now + wait);
+  for (const auto& removal : outcome.plan.removals)
+    schedule_.add(removal.room, outcome.has_more ? now : now + room_history::visit_pause);
+  if (schedule_.wake() <= now) return milliseconds(outcome.plan.removals.empty() ? 5 : 50);
+  return std::clamp<duration>(schedule_.wake() - now, seconds(1), room_history::visit_pause);
 }
 
 void stored_history::maintain() {
-  static constexpr milliseconds batch_pause{50};
-  static constexpr milliseconds retry_pause{1000};
-  static constexpr milliseconds pass_pause{10'000};
   // The query uses `rules_` without a lock, so no other such query may be under way.
   GOSSAMER_CHECK(maintain_at_ != time_point::max());
   maintain_at_ = time_point::max();
-  query(
-      [this, after = removed_up_to_, removes = is_first_node_,
-       log = service_lane().log()](storage::session& session) {
-        for (const std::string& warning : rules_.compare(session.rules(options_.nsp)))
-          log.warn("history: {}", warning);
-        if (const auto rows = rules_.unrecorded(); !rows.empty())
-          session.record_rules(options_.nsp, rows);
-        rules_.set_recorded();
-        return removes ? remove_old(session, after) : std::nullopt;
-      },
-      [this](const std::optional<std::string>& next, auto fault) {
-        if (!fault) removed_up_to_ = next.value_or("");
-        const bool may_retry = fault == storage::fault::unreachable;
-        maintain_at_ = service_lane().now() + (may_retry ? retry_pause
-                                               : next    ? batch_pause
-                                                         : pass_pause);
-      });
+  const auto rooms = schedule_.take_due(service_lane().now());
+  const auto position = schedule_.pass_position(service_lane().now());
+  query([this, rooms,
+         position](storage::session& session) { return remove_old(session, rooms, position); },
+        [this, rooms, position](const maintenance& outcome, auto fault) {
+          const time_point now = service_lane().now();
+          if (fault) {
+            for (const std::string& room : rooms) schedule_.add(room, now);
+            maintain_at_ = now + (fault == storage::fault::unreachable ? seconds(1)
+                                                                       : room_history::visit_pause);
+            return;
+          }
+          if (position) schedule_.advance_pass(outcome.last_id, now);
+          maintain_at_ = now + reschedule(outcome, now);
+        });
 }
 
 time_point stored_history::turn(time_point now) {

@@ -1,6 +1,6 @@
 // Keeps the room history of one namespace in the server's store, its database. It runs the queries
 // that the pure `stored_calls` and `stored_feeds` ask for. Each node records its limits of size and
-// age in the store, and the node with the lowest id deletes old entries.
+// age in the store, and deletes old entries as its `removal_schedule` says.
 //
 // Runs on: the service lane, except for the constructor.
 #pragma once
@@ -8,7 +8,7 @@
 #include "actors/history/history_driver.hpp"
 #include "actors/store/store_service.hpp"
 #include "runtime/history/database/stored_feeds.hpp"
-#include "runtime/history/database/stored_rules.hpp"
+#include "runtime/history/database/stored_removal.hpp"
 
 #include <memory>
 #include <optional>
@@ -53,14 +53,19 @@ class stored_history final : public history_driver, private room_history::stored
   void query(Work work, Done done);
   void write(std::vector<storage::log_write> writes);
   void read(std::vector<storage::log_range> ranges);
-  /// Compares this node's limits with those in the store. The node with the lowest id also deletes
-  /// one batch of old entries.
+  struct maintenance {
+    bool have_rules_changed = false;
+    std::uint64_t last_id = 0;  // See `room_page`.
+    room_history::removal_plan plan{};
+    bool has_more = false;  // A room of the removals has further entries that may be due.
+  };
+  /// Compares this node's limits with those in the store, and deletes one batch of old entries.
   void maintain();
-  /// Deletes one batch of old entries. Returns the room after which the next batch begins, or
-  /// nothing after the last room.
-  /// Runs on: a thread of the store.
-  [[nodiscard]] std::optional<std::string> remove_old(storage::session& session,
-                                                      const std::string& after) const;
+  /// Visits the rooms, and with a position also one page of a pass. Runs on: a thread of the store.
+  [[nodiscard]] maintenance remove_old(storage::session& session, std::vector<std::string> rooms,
+                                       std::optional<std::uint64_t> pass_position);
+  /// Schedules what follows from a batch, and returns the pause before the next batch.
+  [[nodiscard]] duration reschedule(const maintenance& outcome, time_point now);
 
   const std::shared_ptr<store_service> store_;
   room_history::stored_calls calls_;
@@ -70,7 +75,7 @@ class stored_history final : public history_driver, private room_history::stored
   bool is_first_node_ = false;
   bool has_ended_calls_ = false;
   time_point maintain_at_{};
-  std::string removed_up_to_;
+  room_history::removal_schedule schedule_;
 };
 
 }  // namespace gossamer::detail

@@ -26,8 +26,21 @@ void handover_wait::note_progress() {
     deadline_ = std::max(deadline_, std::min(clock::now() + patience_, deadline_max_));
 }
 
-void handover_wait::leave(const service_list& leaving_services) {
+template <class Result>
+bool handover_wait::follow(const std::future<Result>& work, time_point not_before) {
   constexpr milliseconds step{50};
+  while (!lanes_.await(work, std::min(std::max(deadline_, not_before), clock::now() + step))) {
+    note_progress();
+    if (clock::now() >= std::max(deadline_, not_before)) return false;
+  }
+  return true;
+}
+
+bool handover_wait::await(const std::future<void>& work, time_point not_before) {
+  return follow(work, not_before);
+}
+
+void handover_wait::leave(const service_list& leaving_services) {
   constexpr milliseconds grace{1000};
   note_progress();
   deadline_ = std::max(deadline_, clock::now() + std::min(patience_, grace));
@@ -40,11 +53,7 @@ void handover_wait::leave(const service_list& leaving_services) {
     service->leave(
         [promise = reports.back()](auto leftover) { promise->set_value(std::move(leftover)); });
   }
-  for (const auto& future : results) {
-    while (clock::now() < deadline_ &&
-           !lanes_.await(future, std::min(deadline_, clock::now() + step)))
-      note_progress();
-  }
+  for (const auto& future : results) follow(future);
   for (const auto& service : leaving_services) service->give_up();
   const time_point report_deadline = clock::now() + grace;
   for (std::size_t i = 0; i < leaving_services.size(); ++i) {

@@ -9,12 +9,13 @@
 #include "actors/presence/presence_driver.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "actors/revocation/clock_service.hpp"
-#include "actors/revocation/revocation_file.hpp"
+#include "actors/revocation/revocation_driver.hpp"
 #include "actors/store/entity_hooks.hpp"
 #include "gateway/ops/history_metrics.hpp"
 #include "gateway/ops/store_metrics.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <future>
 #include <stdexcept>
 #include <utility>
@@ -142,10 +143,7 @@ std::shared_ptr<revocation_driver> state_registry::add_revocations(
   auto driver = std::make_shared<revocation_driver>(
       kind, users_max, table_.lanes(), cluster_.services(), std::move(source), clocks_);
   if (store_ != nullptr) driver->set_store(store_, users_max);
-  if (!state_dir.empty()) {
-    files_.push_back(std::make_shared<revocation_file>(state_dir, driver, log_));
-    driver->set_saved();
-  }
+  if (!state_dir.empty()) driver->set_folder(state_dir, log_);
   services_.push_back(driver);
   driver->start();
   return driver;
@@ -230,20 +228,25 @@ state_registry::handover_report state_registry::finish_handover(milliseconds tim
   handover_wait wait(table_.lanes(), all_services, handover_time_, log_);
   if (cluster_.stable_actors().is_used()) wait.leave({cluster_.stable_actors().shared_from_this()});
   wait.leave(first);
-  auto unsaved = save_entities(std::max(wait.deadline(), clock::now() + timeout));
+  handover_report report = save_entities(wait, clock::now() + timeout);
   wait.leave(last);
+  report.lost.append_range(wait.lost());
   // No history can be added any more, so `observed_` needs no lock.
   for (const nsp_ref& nsp : observed_) {
     if (const nsp_use pinned_nsp(nsp); pinned_nsp) nsp.core->observer = nullptr;
   }
   for (const auto& service : last) service->close();
-  files_.clear();  // The destructor of a revocation_file saves its last changes.
-  return {std::move(unsaved), wait.lost()};
+  for (const auto& list : all_of_kind<revocation_driver>()) {
+    if (list->finish_saving()) continue;
+    report.lost.push_back(fmt::format("unsaved changes of the {}", list->kind.content));
+    log_.error("this stop loses the {}", report.lost.back());
+  }
+  return report;
 }
 
-// Saves and closes the entities that no other node has taken. Returns the types that were not fully
-// saved.
-std::vector<std::string> state_registry::save_entities(time_point until) {
+// Saves and closes the entities that no other node has taken.
+state_registry::handover_report state_registry::save_entities(handover_wait& wait,
+                                                              time_point not_before) {
   const auto types = entity_types();
   std::vector<std::future<void>> saved;
   for (const auto& service : types) {
@@ -251,21 +254,27 @@ std::vector<std::string> state_registry::save_entities(time_point until) {
     saved.push_back(done->get_future());
     service->save_all([done] { done->set_value(); });
   }
-  std::vector<std::string> unsaved_types;
+  handover_report report;
   for (std::size_t i = 0; i < types.size(); ++i) {
-    const std::string& name = types[i]->definition().name;
-    const bool has_closed = table_.lanes().await(saved[i], until);
+    const entity_definition& type = types[i]->definition();
+    const bool has_closed = wait.await(saved[i], not_before);
+    const std::size_t open_count = has_closed ? 0 : types[i]->entities.load();
+    const bool answers_first = type.has_store() && !type.limits.saves_before_answer;
+    const std::size_t lost_count = types[i]->unsaved + (answers_first ? open_count : 0);
     if (!has_closed) {
       log_.error(
           "{} entities of {} are not saved, nor any that are still moving: the stop's time is over",
-          types[i]->entities.load(), name);
+          open_count, type.name);
     }
-    const std::size_t unsaved_count = types[i]->unsaved;
-    if (unsaved_count != 0) log_.error("{} entities of {} could not be saved", unsaved_count, name);
-    if (!has_closed || unsaved_count != 0) unsaved_types.push_back("entities " + name);
+    if (lost_count != 0) {
+      report.lost.push_back(fmt::format("{} entities of {}", lost_count, type.name));
+      log_.error("this stop loses the last copies of answered changes: {} could not be saved",
+                 report.lost.back());
+    }
+    if (!has_closed || lost_count != 0) report.unsaved.push_back("entities " + type.name);
     types[i]->close();
   }
-  return unsaved_types;
+  return report;
 }
 
 }  // namespace gossamer::detail

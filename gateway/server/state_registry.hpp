@@ -30,7 +30,6 @@ namespace gossamer::detail {
 struct entity_definition;
 class entity_driver;
 class clock_service;
-class revocation_file;
 class store_service;
 
 class state_registry {
@@ -80,10 +79,10 @@ class state_registry {
   void begin_handover();
   struct handover_report {
     std::vector<std::string> unsaved;  // `entities NAME` for each type that was not fully saved.
-    std::vector<std::string> lost;     // The state that only this node had, and that no node took.
+    std::vector<std::string> lost;     // The state that only this node had, and that nobody took.
   };
-  /// Lets all services leave, and closes them. The entities that nobody has taken get at least
-  /// `timeout` to be saved. Runs on: a thread that is not a lane.
+  /// Lets all services leave, and closes them. The entities that nobody has taken are saved for
+  /// as long as saves succeed, and get at least `timeout`. Runs on: a thread that is not a lane.
   [[nodiscard]] handover_report finish_handover(milliseconds timeout);
 
  private:
@@ -91,7 +90,7 @@ class state_registry {
   template <class Driver>
   [[nodiscard]] std::vector<std::shared_ptr<Driver>> all_of_kind() const;
   [[nodiscard]] service_list services() const;
-  [[nodiscard]] std::vector<std::string> save_entities(time_point until);
+  [[nodiscard]] handover_report save_entities(handover_wait& wait, time_point not_before);
 
   const server_core& table_;
   cluster_side& cluster_;
@@ -104,7 +103,6 @@ class state_registry {
   service_list services_;
   std::shared_ptr<clock_service> clocks_;
   std::vector<nsp_ref> observed_;  // The namespaces that have a history as their observer.
-  std::vector<std::shared_ptr<revocation_file>> files_;
 };
 
 }  // namespace gossamer::detail

@@ -156,7 +156,8 @@ server_facts greet_server(postgresql_link& link) {
 bool has_foreign_locks(postgresql_link& link) {
   const auto row = try_query(link, fmt::format(R"(SELECT EXISTS (
       SELECT FROM pg_locks LEFT JOIN pg_stat_activity USING (pid)
-      WHERE relation IN ('gossamer.rooms'::regclass, 'gossamer.entries'::regclass)
+      WHERE relation IN ('gossamer.rooms'::regclass, 'gossamer.entries'::regclass,
+          'gossamer.entities'::regclass)
         AND mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock')
         AND coalesce(query, '') NOT LIKE '{}%'))",
                                                query_mark));

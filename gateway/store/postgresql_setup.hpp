@@ -25,7 +25,7 @@ struct server_facts {
 /// too old is an error.
 [[nodiscard]] server_facts greet_server(postgresql_link& link);
 
-/// True if another program may hold a lock on a room or an entry.
+/// True if another program may hold a lock on a room, an entry or an entity.
 [[nodiscard]] bool has_foreign_locks(postgresql_link& link);
 
 /// A primary and its standbys share `system_id`, and each promotion raises `number`.

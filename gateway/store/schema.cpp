@@ -221,6 +221,18 @@ routine read_routine() {
                 "DESC")}}};
 }
 
+// Each step of the recursion jumps to the next room in the index of entries, so a room without
+// entries costs nothing. Results: the room's id, and its name if the namespace matches.
+routine filled_rooms_routine() {
+  return {"filled_rooms", /*writes=*/false, "bii", "ib", {{result, 0, R"(
+      WITH RECURSIVE filled(room_id, nth) AS (SELECT ?2, 0 UNION ALL
+        SELECT (SELECT e.room FROM gossamer.entries AS e WHERE e.room > room_id
+          ORDER BY e.room, e.seq LIMIT 1), nth + 1
+        FROM filled WHERE room_id IS NOT NULL AND nth < ?3)
+      SELECT room_id, (SELECT CASE WHEN nsp = ?1 THEN name END FROM gossamer.rooms WHERE id = room_id)
+      FROM filled WHERE nth > 0 AND room_id IS NOT NULL)"}}};
+}
+
 // Only `rooms` scans a room from its start, because it must also find entries before rows that were
 // deleted by hand. `remove` begins at the entry that this scan has found.
 std::vector<routine> removal_routines() {
@@ -231,9 +243,10 @@ std::vector<routine> removal_routines() {
   };
   const std::string remaining = entries_of_room() + " AND seq >= ?7";
   return {
+      filled_rooms_routine(),
       {"rooms",
        /*writes=*/false,
-       "bbi",
+       "bb",
        "biiiiii",
        {{result, 0,
          "SELECT name, ordinal, forgotten_seq, now_us()" + of_oldest("time_us") + ", oldest" +
@@ -241,8 +254,8 @@ std::vector<routine> removal_routines() {
              R"(
           FROM (SELECT *, (SELECT e.seq FROM gossamer.entries AS e WHERE e.room = id
               ORDER BY e.seq LIMIT 1) AS oldest
-            FROM gossamer.rooms WHERE nsp = ?1 AND name > ?2 ORDER BY name LIMIT ?3) AS r
-          ORDER BY name)"}}},
+            FROM gossamer.rooms WHERE nsp = ?1 AND name = ?2 LIMIT 1) AS r
+          WHERE oldest IS NOT NULL)"}}},
       // Arguments: 1 end, 2 namespace, 3 room, 4 ordinal, 5 time, 6 spared after, 7 begin. A result
       // that is sent before the commit must be small, or a node that pauses would keep the locks.
       {"remove",
@@ -273,23 +286,32 @@ std::vector<routine> removal_routines() {
 // raises the fence, the number by which `save` refuses an earlier owner.
 // Each claim that succeeds raises the fence, so no two get the same one. A claim below the stored
 // fence fails, because it may be the delayed query of an earlier owner.
+//
+// Arguments: 1 index, 2 type, 3 key, 4 fence, and the row of a save. The results of `claim` and
+// `save` begin with the index, and 1 for a locked entity. `claim` adds the fence and the state's
+// size.
 std::vector<routine> entity_routines() {
-  return {
-      {"claim", /*writes=*/true, "bbi", "i", {{result, 0, R"(
-          INSERT INTO gossamer.entities AS e (type, key, fence) VALUES (?1, ?2, ?3)
-          ON CONFLICT (type, key) DO UPDATE SET fence = greatest(e.fence + 1, ?3)
-          WHERE e.fence <= ?3 RETURNING fence)"}}},
-      {"load",
-       /*writes=*/false,
-       "bb",
-       "bbb",
-       {{result, 0,
-         "SELECT state, attachments, timers FROM gossamer.entities WHERE type = ?1 AND key = ?2"}}},
-      {"save", /*writes=*/true, "bbibbbi", "i", {{result, 0, R"(
-          UPDATE gossamer.entities SET state = CASE WHEN length(?4) > 0 THEN ?4 END,
-            attachments = ?5, timers = ?6, due_ms = nullif(?7, 0), fence = ?3
-          WHERE type = ?1 AND key = ?2 AND fence <= ?3 RETURNING 1)"}}},
-      {"due_keys", /*writes=*/false, "bi", "b", {{result, 0, R"(
+  return {{"claim",
+           /*writes=*/true,
+           "ibbi",
+           "iiii",
+           {{result, 0, R"(
+          INSERT INTO gossamer.entities AS e (type, key, fence) VALUES (?2, ?3, ?4)
+          ON CONFLICT (type, key) DO UPDATE SET fence = greatest(e.fence + 1, ?4) WHERE e.fence <= ?4
+          RETURNING ?1, 0, fence, coalesce(length(state), 0) + coalesce(length(attachments), 0))"}},
+           "SELECT ?1, 1, 0, 0"},
+          {"load", /*writes=*/false, "ibb", "ibbb", {{result, 0, R"(
+          SELECT ?1, state, attachments, timers FROM gossamer.entities WHERE type = ?2 AND key = ?3)"}}},
+          {"save",
+           /*writes=*/true,
+           "ibbibbbi",
+           "ii",
+           {{result, 0, R"(
+          UPDATE gossamer.entities SET state = CASE WHEN length(?5) > 0 THEN ?5 END,
+            attachments = ?6, timers = ?7, due_ms = nullif(?8, 0), fence = ?4
+          WHERE type = ?2 AND key = ?3 AND fence <= ?4 RETURNING ?1, 0)"}},
+           "SELECT ?1, 1"},
+          {"due_keys", /*writes=*/false, "bi", "b", {{result, 0, R"(
           SELECT key FROM gossamer.entities WHERE type = ?1 AND due_ms <= ?2
           ORDER BY due_ms LIMIT 100000)"}}}};
 }

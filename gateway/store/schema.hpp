@@ -46,8 +46,8 @@ struct routine {
   std::string_view arguments;
   std::string_view results;
   std::vector<routine_step> steps;
-  /// If this query is given, the arguments 2 and 3 name a room, and the rows of one room follow
-  /// each other. For a room that another program has locked, it runs in place of the steps.
+  /// If this query is given, the arguments 2 and 3 name a room or an entity, whose rows follow
+  /// each other. For one that another program has locked, it runs in place of the steps.
   std::string_view if_locked{};
 };
 

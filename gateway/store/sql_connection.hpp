@@ -31,7 +31,7 @@ class sql_connection {
   virtual ~sql_connection() = default;
   [[nodiscard]] virtual bool is_open() = 0;
   /// Runs a routine, and returns the rows of all steps. With `expects_locks`, it skips locked rooms
-  /// without first waiting for them.
+  /// and entities without first waiting for them.
   virtual std::vector<sql_row> run(const routine& definition, std::span<const sql_row> arguments,
                                    bool expects_locks) = 0;
 };

@@ -25,7 +25,7 @@ class sql_connector {
   [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;
   [[nodiscard]] virtual bool has_local_clock() const { return false; }
 
-  /// `connect` sets it when it has added tables or functions to the store of an earlier release.
+  /// `connect` sets it when it has added tables to the store of an earlier release.
   std::atomic<bool> has_migrated{false};
 };
 

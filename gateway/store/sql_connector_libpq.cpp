@@ -60,8 +60,9 @@ class postgresql_connector final : public sql_connector {
     postgresql_link& link = connection->link;
     if (const std::string migration = plan_migration(link, may_create); !migration.empty()) {
       link.execute(migration);
-      // Only a new store lacks the table `meta`.
-      if (!migration.contains("INSERT INTO gossamer.meta")) has_migrated = true;
+      // Only a new store lacks the table `meta`. Added functions do not concern an earlier release.
+      if (migration.contains("CREATE TABLE") && !migration.contains("INSERT INTO gossamer.meta"))
+        has_migrated = true;
     }
     repair_sequence(link);
     if (may_create && connection->facts.samples_payloads) {

@@ -3,6 +3,7 @@
 #include "gateway/store/sqlite_checkpoints.hpp"
 #include "gateway/store/sqlite_files.hpp"
 
+#include <cerrno>
 #include <fmt/format.h>
 #include <map>
 #include <mutex>
@@ -19,8 +20,15 @@ std::string in_sqlite(std::string sql) {
   return replace_all(std::move(sql), "bytea", "blob");
 }
 
-fault fault_of_sqlite(int code) {
-  if (code == SQLITE_IOERR_SHMSIZE) return fault::full;
+// SQLite itself reports a full disk only for a write, and never an exhausted quota. A failed fsync
+// is no such case, because its commit may be in the log.
+fault fault_of_sqlite(int code, int system_error) {
+  const bool has_done_nothing = code % 256 == SQLITE_CANTOPEN || code == SQLITE_IOERR_WRITE;
+  if (code == SQLITE_IOERR_SHMSIZE ||
+      (has_done_nothing && (system_error == ENOSPC || system_error == EDQUOT)))
+    return fault::full;
+  if (has_done_nothing && (system_error == EMFILE || system_error == ENFILE))
+    return fault::unreachable;
   switch (code % 256) {
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
@@ -152,9 +160,10 @@ class sqlite_connection final : public sql_connection {
   void check(int code) const {
     if (code == SQLITE_OK) return;
     std::string details = fmt::format("{}: {}", path_, sqlite3_errmsg(db_.get()));
+    const int system_error = sqlite3_system_errno(db_.get());
     if (code == SQLITE_CANTOPEN || code == SQLITE_IOERR)
-      details += ": " + std::generic_category().message(sqlite3_system_errno(db_.get()));
-    throw error(fault_of_sqlite(sqlite3_extended_errcode(db_.get())), details);
+      details += ": " + std::generic_category().message(system_error);
+    throw error(fault_of_sqlite(sqlite3_extended_errcode(db_.get()), system_error), details);
   }
 
   void execute(const std::string& sql) const {

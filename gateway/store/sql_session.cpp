@@ -122,10 +122,23 @@ class sql_session final : public session {
     return parts;
   }
 
-  std::vector<room_summary> rooms(std::string_view nsp, std::string_view after,
-                                  std::size_t count) override {
+  room_page filled_rooms(std::string_view nsp, std::uint64_t after, std::size_t count) override {
+    const auto rows = run_once("filled_rooms", {bytes(nsp), after, count});
+    room_page page;
+    for (const sql_row& row : rows) {
+      if (!row[1].data.empty()) page.names.emplace_back(row[1].data.view());
+      if (rows.size() == count) page.last_id = std::max(page.last_id, row[0].number);
+    }
+    return page;
+  }
+
+  std::vector<room_summary> rooms(std::string_view nsp,
+                                  std::span<const std::string> names) override {
+    if (names.empty()) return {};
+    std::vector<sql_row> arguments;
+    for (const std::string& name : names) arguments.push_back({bytes(nsp), bytes(name)});
     std::vector<room_summary> summaries;
-    for (const sql_row& row : run_once("rooms", {bytes(nsp), bytes(after), count}))
+    for (const sql_row& row : run("rooms", arguments))
       summaries.push_back({std::string(row[0].data.view()),
                            {{}, row[1].number, row[2].number, row[3].number},
                            {.id = {row[4].number, row[5].number}, .ordinal = row[6].number}});
@@ -156,23 +169,29 @@ class sql_session final : public session {
     run("record_rules", arguments);
   }
 
-  entity_row load(std::string_view type, std::string_view key, std::uint64_t& fence) override {
-    const auto claimed = run_once("claim", {bytes(type), bytes(key), fence});
-    if (!claimed.empty()) fence = claimed[0][0].number;
-    const auto rows = run_once("load", {bytes(type), bytes(key)});
-    if (rows.empty()) return {};
-    return {rows[0][0].data,
-            wire::read_fields<std::vector<bytes>>(rows[0][1].data.view())
-                .value_or(std::vector<bytes>()),
-            std::string(rows[0][2].data.view())};
+  void load(std::string_view type, std::span<entity_query* const> queries) override {
+    std::vector<std::size_t> sizes(queries.size());
+    for (const sql_row& row : change_entities("claim", type, queries)) {
+      if (row[1].number == 0) queries[row[0].number]->fence = row[2].number;
+      sizes[row[0].number] = row[3].number;
+    }
+    for (std::size_t i = 0; i < queries.size();) {
+      std::vector<sql_row> arguments;
+      for (std::size_t size = 0; i < queries.size() && size < entity_batch_bytes;
+           size += sizes[i++])
+        arguments.push_back({i, bytes(type), bytes(queries[i]->key)});
+      for (const sql_row& row : run("load", arguments))
+        queries[row[0].number]->row = {row[1].data,
+                                       wire::read_fields<std::vector<bytes>>(row[2].data.view())
+                                           .value_or(std::vector<bytes>()),
+                                       std::string(row[3].data.view())};
+    }
   }
 
-  bool save(std::string_view type, std::string_view key, std::uint64_t fence,
-            const entity_row& row) override {
-    return !run_once("save",
-                     {bytes(type), bytes(key), fence, row.json, wire::write_fields(row.attachments),
-                      bytes(row.timers), static_cast<std::uint64_t>(row.due_ms.value_or(0))})
-                .empty();
+  void save(std::string_view type, std::span<entity_query* const> queries) override {
+    const auto rows = change_entities("save", type, queries);
+    for (entity_query* const query : queries) query->is_refused = true;
+    for (const sql_row& row : rows) queries[row[0].number]->is_refused = false;
   }
 
   std::vector<std::string> due_keys(std::string_view type, std::int64_t until_ms) override {
@@ -206,6 +225,25 @@ class sql_session final : public session {
   }
 
  private:
+  // Runs `claim` or `save`, and marks the entities that were locked. Each routine takes as many of
+  // the arguments as it has.
+  std::vector<sql_row> change_entities(std::string_view name, std::string_view type,
+                                       std::span<entity_query* const> queries) {
+    const bytes type_name(type);
+    std::vector<sql_row> arguments;
+    for (const entity_query* const query : queries)
+      arguments.push_back({arguments.size(), type_name, bytes(query->key), query->fence,
+                           query->row.json, wire::write_fields(query->row.attachments),
+                           bytes(query->row.timers),
+                           static_cast<std::uint64_t>(query->row.due_ms.value_or(0))});
+    // All nodes lock entities in the same order, so they cannot deadlock.
+    std::ranges::stable_sort(arguments, {}, [](const sql_row& row) { return row[2].data.view(); });
+    auto rows = run(name, arguments, std::ranges::any_of(queries, &entity_query::is_locked));
+    for (entity_query* const query : queries) query->is_locked = false;
+    for (const sql_row& row : rows) queries[row[0].number]->is_locked = row[1].number != 0;
+    return rows;
+  }
+
   std::vector<sql_row> run(std::string_view name, std::span<const sql_row> arguments,
                            bool expects_locks = false) {
     return link_->run(*std::ranges::find(all_routines(), name, &routine::name), arguments,

@@ -93,6 +93,25 @@ struct entity_row {
   std::vector<bytes> attachments{};
   std::string timers{};
   std::optional<std::int64_t> due_ms{};
+
+  [[nodiscard]] std::size_t size_bytes() const {
+    std::size_t size = json.size() + timers.size();
+    for (const bytes& attachment : attachments) size += attachment.size();
+    return size;
+  }
+};
+
+/// One query takes or returns this many bytes of entities, or else one larger entity.
+inline constexpr std::size_t entity_batch_bytes = std::size_t{1} << 20U;
+
+/// The load or save of one entity, and its result.
+struct entity_query {
+  std::string key;
+  std::uint64_t fence = 0;
+  entity_row row{};
+  bool is_refused = false;  // A save has met a higher fence.
+  /// Another program has locked the entity, so nothing was done. A further attempt does not wait.
+  bool is_locked = false;
 };
 
 struct revocation_page {
@@ -116,10 +135,12 @@ class session {
                                                        std::span<const log_write> writes) = 0;
   [[nodiscard]] virtual std::vector<log_part> read(std::string_view nsp,
                                                    std::span<const log_range> ranges) = 0;
-  /// The first rooms whose names follow `after`, in their order.
+  /// Visits the next `count` rooms that have entries, in all namespaces, after the id `after`.
+  [[nodiscard]] virtual room_page filled_rooms(std::string_view nsp, std::uint64_t after,
+                                               std::size_t count) = 0;
+  /// Returns a summary for each of these rooms that has entries, in their order.
   [[nodiscard]] virtual std::vector<room_summary> rooms(std::string_view nsp,
-                                                        std::string_view after,
-                                                        std::size_t count) = 0;
+                                                        std::span<const std::string> names) = 0;
   /// Deletes old entries. Returns true if another batch may be due, because a room has lost all
   /// entries before its `end` and has more.
   [[nodiscard]] virtual bool remove(std::string_view nsp,
@@ -130,10 +151,9 @@ class session {
 
   /// `load`, `save` and `due_keys` follow the rules of their namesakes in `entity_options`, but the
   /// store issues the fence: if it equals the stored fence, `load` raises both by one.
-  [[nodiscard]] virtual entity_row load(std::string_view type, std::string_view key,
-                                        std::uint64_t& fence) = 0;
-  [[nodiscard]] virtual bool save(std::string_view type, std::string_view key, std::uint64_t fence,
-                                  const entity_row& row) = 0;
+  /// All entities of a call share one commit.
+  virtual void load(std::string_view type, std::span<entity_query* const> queries) = 0;
+  virtual void save(std::string_view type, std::span<entity_query* const> queries) = 0;
   [[nodiscard]] virtual std::vector<std::string> due_keys(std::string_view type,
                                                           std::int64_t until_ms) = 0;
 

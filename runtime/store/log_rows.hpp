@@ -108,7 +108,12 @@ struct log_part {
 struct room_summary {
   std::string room;
   room_head head{};
-  log_row oldest{};  // The room's oldest entry. Its offset is 0 if all entries are deleted.
+  log_row oldest{};  // The room's oldest entry.
+};
+
+struct room_page {
+  std::vector<std::string> names;  // The visited rooms of the namespace.
+  std::uint64_t last_id = 0;  // The next page begins after this id. It is 0 after the last room.
 };
 
 /// Deletes the entries before the offset `end` that are forgotten, or whose ordinal or time does

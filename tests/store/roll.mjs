@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { releasedProgram } from '../cluster/roll_release.mjs';
 import {
-  accessOf, ban, entry, hears, publish, publishMany, range, read, reader, replace, room, startNode, stopAll, succeeds, unlimited,
+  accessOf, ask, ban, entry, fill, hears, publish, publishMany, range, read, reader, replace, room, startDocuments, startNode, stopAll,
+  succeeds, unlimited, visitor,
 } from './lib/calls.mjs';
 import { both, runDeclared } from './lib/runner.mjs';
 
@@ -31,6 +32,23 @@ both('long', 'nodes of the last release share edits, deletions and bans through 
   await publishMany(returned, room, [4, 5]);
   assert.deepEqual(await read(returned, room), [3, 'edited', 4, 5]);
   assert.deepEqual(await accessOf(stage, returned, ['banned']), ['token_revoked']);
+});
+
+both('long', 'nodes of the last release share entities through a roll and back', async (stage, database) => {
+  const startOldDocuments = () => {
+    stage.program = releasedProgram('documents');
+    return stage.node({ GOSSAMER_STORE: database.url, GOSSAMER_CLUSTER_JOIN: '' });
+  };
+  const appendAll = (editor, line) => Promise.all(range(200).map((i) => ask(editor, 'append', String(i), line)));
+  const old = await startOldDocuments();
+  assert.deepEqual(await appendAll(await visitor(stage, old), 'old'), Array(200).fill(1));
+  const [node] = await startDocuments(stage, database, 1);
+  const editor = await visitor(stage, node);
+  assert.equal(await fill(editor, 'both', 200, 1), 200);
+  await old.stop();
+  assert.equal(await fill(editor, 'new', 200, 1), 200);
+  await stopAll(stage);
+  assert.deepEqual(await appendAll(await visitor(stage, await startOldDocuments()), 'back'), Array(200).fill(4));
 });
 
 await runDeclared();

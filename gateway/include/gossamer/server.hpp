@@ -88,8 +88,8 @@ struct server_counts {
 struct stop_options {
   /// The time for open answers and close packets. The lanes then have the same time to finish. With
   /// the default, these two steps end within 8 s, because Docker kills after 10 s. The whole stop
-  /// can take longer: `options::drain_delay`, `options::drain_time`, the handover to other nodes
-  /// (`cluster_options::handover_time`) and leaving the cluster come on top.
+  /// can take longer: `options::drain_delay`, `options::drain_time`, leaving the cluster, and up to
+  /// 120 s in which state moves to other nodes or is saved come on top.
   std::chrono::milliseconds at_most{3'000};
 };
 
@@ -104,8 +104,8 @@ struct stop_report {
   /// The names of the handlers that still run. The list also has `entities NAME` for each type
   /// whose entities were not all saved.
   std::vector<std::string> handlers{};
-  /// The state that only this node had and that no other member has taken, although some members
-  /// stay. An example is `3 entities of game`.
+  /// The state that only this node had, and that could not be saved or that no other member has
+  /// taken although some stay. An example is `3 entities of game`.
   std::vector<std::string> lost{};
 };
 

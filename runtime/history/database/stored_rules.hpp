@@ -30,6 +30,8 @@ class stored_rules {
   /// all rules that differ, and afterwards only those that are missing or keep more entries. So two
   /// nodes do not overwrite each other for ever.
   [[nodiscard]] std::vector<storage::rule_row> unrecorded() const;
+  /// Returns the rows of the last `compare`.
+  [[nodiscard]] const std::vector<storage::rule_row>& recorded() const { return recorded_; }
   void set_recorded() { has_recorded_ = true; }
 
   /// Returns the size and age within which this node must not delete, as of the last `compare`.

@@ -1,8 +1,8 @@
 // Entities in the server's store, with tests/cluster/documents.
 import assert from 'node:assert/strict';
 import { until } from '../../clients/lib/server.mjs';
-import { ask, awkwardTexts, killAll, range, startDocuments, stopAll, visitor } from '../lib/calls.mjs';
-import { both } from '../lib/runner.mjs';
+import { ask, awkwardTexts, fill, killAll, range, startDocuments, stopAll, visitor } from '../lib/calls.mjs';
+import { both, postgres } from '../lib/runner.mjs';
 
 const withTimers = '@entities WHERE due_ms IS NOT NULL';
 const editors = async (stage, database, count = 1) =>
@@ -72,4 +72,52 @@ both('extended', 'entities answer no change while the database is locked, and th
   await killAll(stage);
   const lines = count === 3 && error.code === 'outcome_unknown' ? ['before', 'during', 'after'] : ['before', 'after'];
   assert.deepEqual(await ask((await editors(stage, database))[0], 'open', 'doc'), { lines });
+});
+
+both('extended', 'the calls of many entities share commits', async (stage, database) => {
+  const [node] = await startDocuments(stage, database, 1);
+  const editor = await visitor(stage, node);
+  const queryCount = () => node.metric('gossamer_store_queries_total');
+  assert.equal(await fill(editor, 'first', 64, 20), 1280);
+  const earlierCount = await queryCount();
+  assert.equal(await fill(editor, 'second', 64, 20), 1280);
+  const commitCount = await queryCount() - earlierCount;
+  assert.ok(commitCount < 1280 / 2, `1280 calls took ${commitCount} commits`);
+  await killAll(stage);
+  assert.equal(await database.count(`@entities WHERE length(state) = ${'{"lines":["first","second"]}'.length}`), 1280);
+});
+
+/** Appends to the documents 0 to 199 at once, and returns the error code of each one that has failed. */
+async function failuresOf(editor, lineOf) {
+  const answers = await Promise.all(range(200).map((i) => ask(editor, 'append', String(i), lineOf(i))));
+  return Object.fromEntries(answers.flatMap(({ error }, i) => error ? [[i, error.code]] : []));
+}
+
+both('extended', 'a fence or a constraint fails only its own entity of a commit', async (stage, database) => {
+  const [editor] = await editors(stage, database);
+  assert.equal(await fill(editor, 'first', 200, 1), 200);
+  await database.refuseState('poison');
+  await database.sql(`UPDATE @entities SET fence = fence + 1 WHERE key = CAST('70' AS ${database.bytesType})`);
+  assert.deepEqual(await failuresOf(editor, (i) => i === 130 ? 'poison' : 'second'), { 70: 'entity_unavailable', 130: 'outcome_unknown' });
+  await killAll(stage);
+  assert.equal(await database.count(`@entities WHERE length(state) = ${'{"lines":["first","second"]}'.length}`), 198);
+});
+
+postgres('extended', 'a locked row fails only its own entity of a commit', async (stage, database) => {
+  const [editor] = await editors(stage, database);
+  assert.equal(await fill(editor, 'first', 200, 1), 200);
+  const release = await database.lock(`BEGIN; UPDATE @entities SET fence = fence WHERE key = '70'`);
+  assert.deepEqual(await failuresOf(editor, () => 'second'), { 70: 'outcome_unknown' });
+  assert.deepEqual(await failuresOf(editor, () => 'third'), { 70: 'entity_unavailable' });
+  await release();
+  await until(async () => (await ask(editor, 'open', '70')).lines, 'the document');
+  assert.equal(await ask(editor, 'append', '70', 'second'), 2);
+});
+
+both('extended', 'a stop saves 30,000 entities that have answered without saving', async (stage, database) => {
+  const [node] = await startDocuments(stage, database, 1, { WRITE_BEHIND: 'yes' });
+  assert.equal(await fill(await visitor(stage, node), 'line', 200, 150), 30_000);
+  assert.equal(await database.count('@entities WHERE state IS NOT NULL'), 0);
+  await node.stop();
+  assert.deepEqual([node.exit.code, await database.count('@entities WHERE state IS NOT NULL')], [0, 30_000]);
 });

@@ -70,6 +70,42 @@ both('extended', 'hidden rows are deleted once they are five minutes old, and no
   await hears(client, ['next']);
 });
 
+// A visit to each of these rooms, at 4,000 a second, would outlast the case.
+both('extended', 'rooms without entries do not delay a deletion', async (stage, database) => {
+  await publish(await startNode(stage, database), room, 'expired');
+  await stopAll(stage);
+  await age(database, 120);
+  const bytes = (text) => database.kind === 'sqlite' ? `CAST(${text} AS blob)` : `convert_to(${text}, 'UTF8')`;
+  await database.sql(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500000)
+    INSERT INTO @rooms (id, nsp, name, seq, time_us) SELECT i + 1, ${bytes("'/'")}, ${bytes("'chat:0' || i")}, 1, 1 FROM n;
+    INSERT INTO @entries (room, seq, time_us, previous_us, number, ordinal, key_hash, digest, call_id)
+      SELECT id, 1, ${1000 * Date.now()}, 0, 1, 1, 0, 0, 0 FROM @rooms WHERE id BETWEEN 2 AND 3001;
+    UPDATE @rooms SET id = 600000 WHERE id = 1; UPDATE @entries SET room = 600000 WHERE room = 1`);
+  await startNode(stage, database);
+  await eventually(async () => await database.count('@entries WHERE room = 600000') === 0, 'the deletion');
+  assert.equal(await database.count('@entries'), 3000);
+});
+
+// The 40,000 other rooms put the next pass 13 minutes away.
+both('extended', 'an entry is deleted when it becomes due, without a pass', async (stage, database) => {
+  const first = await startNode(stage, database, { history_size: 1 });
+  await publish(first, room, 'surplus');
+  await publish(first, 'chat:2', 'expired');
+  await stopAll(stage);
+  await age(database, 6);
+  const names = database.kind === 'sqlite' ? `CAST('user:' || i AS blob)` : `convert_to('user:' || i, 'UTF8')`;
+  await database.sql(`WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 40000)
+    INSERT INTO @rooms (id, nsp, name, seq, time_us) SELECT i, (SELECT nsp FROM @rooms WHERE id = 1), ${names}, 1, 1 FROM n;
+    INSERT INTO @entries (room, seq, time_us, previous_us, number, ordinal, key_hash, digest, call_id)
+      SELECT id, 1, ${1000 * Date.now()}, 0, 1, 1, 0, 0, 0 FROM @rooms WHERE id > 2;
+    UPDATE @entries SET time_us = ${1000 * (Date.now() - 3_575_000)} WHERE room = 2`);
+  const node = await startNode(stage, database, { history_size: 1 });
+  await eventually(async () => await database.count('@entries WHERE room = 2') === 0, 'the deletion by age');
+  await publish(node, room, 'kept');
+  await eventually(async () => await database.count('@entries WHERE room = 1') === 1, 'the deletion by size');
+  assert.deepEqual(await read(node, room), ['kept']);
+});
+
 const explicitLimits = { rule: { history_rules: 'chat:* size=unlimited age=unlimited' }, options: unlimited };
 for (const [kind, limits] of Object.entries(explicitLimits)) {
   both('extended', `a node without the recorded ${kind} trims nothing, and a shorter rule is logged`, async (stage, database) => {

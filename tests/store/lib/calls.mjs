@@ -34,10 +34,10 @@ export const startChats = (stage, { url }, count) =>
   addNodes(stage, count, variables({ app: 'chat', store: url, auth_secret: undefined, api_key: undefined }));
 
 /** Starts nodes of tests/cluster/documents. */
-export function startDocuments(stage, { url }, count) {
+export function startDocuments(stage, { url }, count, env = {}) {
   const { program } = stage;
   stage.program = process.env.DOCUMENTS_BIN ?? assert.fail('set DOCUMENTS_BIN to the program of tests/cluster/documents');
-  return addNodes(stage, count, { GOSSAMER_STORE: url }).finally(() => { stage.program = program; });
+  return addNodes(stage, count, { GOSSAMER_STORE: url, ...env }).finally(() => { stage.program = program; });
 }
 
 export const stopAll = (stage, signal = 'SIGTERM') => Promise.all(living(stage).map((node) => node.stop(signal)));
@@ -109,6 +109,11 @@ export const valuesOf = ({ entries, complete, reason }) => [...entries.map(({ ar
 export const read = async (node, name, fields) => valuesOf(await succeeds(node, 'history', { room: name, ...fields }));
 
 export const ask = (client, ...sent) => client.timeout(patience_ms).emitWithAck(...sent);
+/** Appends a line to the documents 0, 1, ..., with many callers at once. Resolves to the number of calls that have succeeded. */
+export async function fill(editor, line, callerCount, callsEach) {
+  const counts = await Promise.all(range(callerCount).map((i) => ask(editor, 'fill', i * callsEach, callsEach, line)));
+  return counts.reduce((sum, count) => sum + count);
+}
 export const said = (client) => argumentsOf(client, 'said');
 export const resets = (client) => argumentsOf(client, 'gossamer:reset');
 export const member = (stage, node, rooms = [], options = {}) => stage.connect(node, { sub: unique('user'), rooms }, options);

@@ -45,6 +45,7 @@ class Database {
 export class SqliteDatabase extends Database {
   kind = 'sqlite';
   tablePrefix = 'gossamer_';
+  bytesType = 'blob';
   lockStatement = 'BEGIN IMMEDIATE';
 
   constructor(stage, file = `${stage.folder}/${unique('store')}.db`) {
@@ -66,11 +67,18 @@ export class SqliteDatabase extends Database {
     return this.sql(`CREATE TRIGGER planted BEFORE INSERT ON @entries WHEN CAST(NEW.event AS TEXT) LIKE '%"${name}"%'
       BEGIN SELECT RAISE(ABORT, 'planted'); END`);
   }
+
+  /** Plants a constraint that refuses the states of entities with this text. */
+  refuseState(text) {
+    return this.sql(`CREATE TRIGGER planted BEFORE UPDATE ON @entities WHEN CAST(NEW.state AS TEXT) LIKE '%${text}%'
+      BEGIN SELECT RAISE(ABORT, 'planted'); END`);
+  }
 }
 
 export class PostgresDatabase extends Database {
   kind = 'postgres';
   tablePrefix = 'gossamer.';
+  bytesType = 'bytea';
   lockStatement = 'BEGIN; LOCK @meta, @rooms, @entries, @entities, @revocations IN EXCLUSIVE MODE';
 
   constructor(stage, server, url = server.url) {
@@ -114,6 +122,8 @@ export class PostgresDatabase extends Database {
   }
 
   refuseEvent(name) { return this.sql(`ALTER TABLE @entries ADD CONSTRAINT planted CHECK (event NOT LIKE '%"${name}"%')`); }
+
+  refuseState(text) { return this.sql(`ALTER TABLE @entities ADD CONSTRAINT planted CHECK (state NOT LIKE '%${text}%')`); }
 }
 
 let sharedServer;

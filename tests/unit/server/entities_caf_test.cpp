@@ -229,15 +229,57 @@ TEST_F(EntitiesAlone, KeepAnsweredCallsWhileTheStoreIsDownAndSaveThemAtTheStop) 
   EXPECT_THAT(store.items("a"), ElementsAre(1));
 }
 
-TEST_F(EntitiesAlone, MakeTheStopUncleanIfTheirLastSaveFails) {
+TEST_F(EntitiesAlone, RepeatTheirLastSaveWhileTheStopHasTime) {
   auto how = store.hooks();
   how.saves_before_answer = false;
   EXPECT_TRUE(awaited(tallies_of(io, how).call("a", add_item, 1)));
   store.fails = true;
-  const auto report = io.stop();
+  auto report = std::async(std::launch::async, [this] { return io.stop({60s}); });
+  EXPECT_THAT(log.wait_for("was not saved"), HasSubstr("the store is down"));
+  store.fails = false;
+  EXPECT_TRUE(report.get().clean);
+  EXPECT_THAT(store.items("a"), ElementsAre(1));
+}
+
+/// A server whose stop waits only a second for its next progress.
+class impatient_stop : public ::testing::Test {
+ protected:
+  options settings() {
+    options chosen{.lanes = 2, .log = log.make()};
+    chosen.blocking_threads = 1;
+    chosen.cluster.handover_time = 1s;
+    return chosen;
+  }
+  fenced_store store;
+  log_lines log;
+  server io{settings()};
+};
+using ImpatientStop = impatient_stop;
+
+TEST_F(ImpatientStop, ReportsTheEntitiesWhoseLastSaveFails) {
+  auto how = store.hooks();
+  how.saves_before_answer = false;
+  EXPECT_TRUE(awaited(tallies_of(io, how).call("a", add_item, 1)));
+  store.fails = true;
+  const auto report = io.stop({1500ms});
   EXPECT_FALSE(report.clean);
   EXPECT_THAT(report.handlers, ElementsAre("entities tally"));
+  EXPECT_THAT(report.lost, ElementsAre("1 entities of tally"));
   EXPECT_THAT(log.all(), HasSubstr("1 entities of tally could not be saved"));
+}
+
+TEST_F(ImpatientStop, GoesOnWhileSavesSucceed) {
+  constexpr int keys = 100;
+  auto how = store.hooks();
+  how.saves_before_answer = false;
+  how.save = [save = how.save](const std::string& key, const tally& state, std::uint64_t fence) {
+    std::this_thread::sleep_for(25ms);
+    return save(key, state, fence);
+  };
+  const auto tallies = tallies_of(io, how);
+  for (int i = 0; i < keys; ++i) ASSERT_TRUE(awaited(tallies.call(std::to_string(i), add_item, i)));
+  EXPECT_THAT(io.stop({1500ms}).lost, ElementsAre());
+  for (int i = 0; i < keys; ++i) ASSERT_THAT(store.items(std::to_string(i)), ElementsAre(i));
 }
 
 TEST_F(EntitiesAlone, TellAFailedLoadFromAFailedSave) {

@@ -23,6 +23,7 @@ class entity;
 namespace detail {
 
 class entity_driver;
+class entity_store;
 
 // The built-in events of every entity type.
 inline constexpr std::string_view entity_start_event = "gossamer:start";
@@ -37,8 +38,7 @@ struct entity_definition {
   std::shared_ptr<void> (*make)();
   std::string (*write)(const void* state, std::vector<bytes>& attachments);
   converted<std::shared_ptr<void>> (*read)(std::string_view json, std::span<const bytes>);
-  /// The built-in store may raise `fence`, which the saves must then carry.
-  std::function<std::shared_ptr<void>(const std::string& key, std::uint64_t& fence,
+  std::function<std::shared_ptr<void>(const std::string& key, std::uint64_t fence,
                                       std::string& timers)>
       load{};
   std::function<bool(const std::string& key, const void* state, std::uint64_t fence,
@@ -46,6 +46,10 @@ struct entity_definition {
       save{};
   bool stores_timers = false;
   bool mixes_hooks = false;  // True if the options give hooks both with and without timers.
+  /// The server's own store, which takes the place of `load` and `save`.
+  std::shared_ptr<entity_store> store{};
+
+  [[nodiscard]] bool has_store() const { return save || store; }
 };
 
 struct entity_handler {
