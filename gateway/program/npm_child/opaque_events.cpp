@@ -3,6 +3,8 @@
 // needs, for which the application has left `offset_marker`.
 #include "gateway/program/npm_child/opaque_events.hpp"
 
+#include "actors/socketio/read_back.hpp"
+
 #include <algorithm>
 #include <charconv>
 
@@ -31,7 +33,7 @@ std::string offset_in(std::string_view json) {
   return std::string(offset_marker.size() - digits.size(), '0').append(digits);
 }
 
-class frame_parser final : public parser {
+class frame_parser final : public socketio::whole_packet_parser {
  public:
   explicit frame_parser(parser_settings settings) : settings_(std::move(settings)) {}
 
@@ -55,20 +57,21 @@ class frame_parser final : public parser {
       }
     }
   }
-  [[nodiscard]] result<std::optional<incoming_packet>> decode_text(
-      std::string_view message, parser_memory_ptr& memory) const override {
-    return with_frame('4', message, memory);
-  }
-  [[nodiscard]] result<std::optional<incoming_packet>> decode_binary(
-      const bytes& message, parser_memory_ptr& memory) const override {
-    return with_frame('b', message.view(), memory);
+  [[nodiscard]] incoming_packet decode(std::span<const shared_frame> frames) const override {
+    incoming_packet event{packet_type::event, "/", {}, R"(["frames"])", {}};
+    event.attachments.reserve(frames.size());
+    for (const shared_frame& frame : frames) {
+      const bool is_text = frame.kind() == frame_kind::text;
+      const std::string_view content = is_text ? content_of(frame.payload()) : frame.payload();
+      event.attachments.push_back(bytes::filled(content.size() + 1, [&](char* output) {
+        *output = is_text ? '4' : 'b';
+        content.copy(output + 1, content.size());
+      }));
+    }
+    return event;
   }
 
  private:
-  struct earlier_frames final : parser_memory {
-    std::vector<bytes> frames;
-  };
-
   static std::optional<std::string> replace_marker(std::string_view content,
                                                    std::string_view offset) {
     const auto place = offset.empty() ? std::string_view::npos : content.rfind(offset_marker);
@@ -88,19 +91,6 @@ class frame_parser final : public parser {
     std::string changed(content);
     if (!offset.empty()) changed.append(",\"").append(offset).append("\"");
     return changed += ']';
-  }
-
-  // Returns a packet with all frames so far, because any frame may be the last. Only
-  // `socketio::read_back` decodes with this parser, and it takes the last result.
-  static std::optional<incoming_packet> with_frame(char kind, std::string_view content,
-                                                   parser_memory_ptr& memory) {
-    if (memory == nullptr) memory = std::make_unique<earlier_frames>();
-    auto& frames = static_cast<earlier_frames&>(*memory).frames;
-    frames.push_back(bytes::filled(content.size() + 1, [&](char* output) {
-      *output = kind;
-      content.copy(output + 1, content.size());
-    }));
-    return incoming_packet{packet_type::event, "/", {}, R"(["frames"])", frames};
   }
 
   const parser_settings settings_;

@@ -3,6 +3,8 @@
 #include "gateway/program/npm_child/opaque_events.hpp"
 
 #include "actors/socketio/encode.hpp"
+#include "actors/socketio/image.hpp"
+#include "tests/unit/growth.hpp"
 
 #include <gtest/gtest.h>
 
@@ -40,6 +42,18 @@ TEST(OpaqueEvents, RemovesTheMarkerOnlyOnANodeWithoutRecovery) {
   constexpr std::string_view marked = R"(42["a","gossamer-offs"])";
   EXPECT_EQ(encoded({true, false}, without_offset, marked), R"(42["a"])");
   EXPECT_EQ(encoded({true, true}, without_offset, marked), marked);
+}
+
+TEST(OpaqueEvents, CostInProportionToTheirAttachments) {
+  const auto opaque = opaque_parser();
+  const auto work = [&opaque](std::size_t count) {
+    encoded_packet packet;
+    packet.frames.assign(count, "bdata");
+    packet.frames.front() = "4text";
+    const auto image = socketio::image_of(frames_of(packet), {"/", opaque.get()}).value();
+    EXPECT_TRUE(std::ranges::equal(image.attachments, packet.frames, {}, &bytes::view));
+  };
+  EXPECT_LT(test::growth_of(800, work), test::linear_growth_max);
 }
 
 }  // namespace
