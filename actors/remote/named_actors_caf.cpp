@@ -13,13 +13,13 @@ namespace gossamer::detail {
 // An actor may end when its handle is released, and then it calls this object. So handles are
 // released after the lock.
 
-void named_actors::add_listener(std::function<void()> listener) {
+void named_actors::add_listener(change_listener listener) {
   const std::unique_lock lock(mutex_);
   listeners_.push_back(std::move(listener));
 }
 
-void named_actors::notify() const {
-  for (const auto& listener : listeners_) listener();
+void named_actors::notify(const std::string& name) const {
+  for (const auto& listener : listeners_) listener(name);
 }
 
 bool named_actors::add(const std::string& name, const caf::strong_actor_ptr& actor) {
@@ -38,7 +38,7 @@ bool named_actors::add(const std::string& name, const caf::strong_actor_ptr& act
     released = take_name_from(replaced);
   }
   announce_({name, actor->id()});
-  notify();
+  notify(name);
   return is_new;
 }
 
@@ -57,15 +57,17 @@ void named_actors::remove(const std::string& name) {
   (void)names_.remove(name);
   released = take_name_from(actor);
   announce_({name, 0});
-  notify();
+  notify(name);
 }
 
 void named_actors::remove_all(caf::actor_id actor) {
   caf::strong_actor_ptr released;
   const std::unique_lock lock(mutex_);
   if (auto entry = handles_.extract(actor)) released = std::move(entry.mapped().handle);
-  for (std::string& name : names_.remove_all(actor)) announce_({std::move(name), 0});
-  notify();
+  for (const std::string& name : names_.remove_all(actor)) {
+    announce_({name, 0});
+    notify(name);
+  }
 }
 
 void named_actors::release_all() {
@@ -112,20 +114,22 @@ caf::node_id named_actors::begin(const node_id& member, const caf::node_id& syst
 
 void named_actors::hear(const node_id& member, std::vector<named_actor> names) {
   const std::unique_lock lock(mutex_);
-  for (named_actor& update : names) names_.hear(member, std::move(update));
-  notify();
+  for (const named_actor& update : names) {
+    names_.hear(member, update);
+    notify(update.name);
+  }
 }
 
 void named_actors::complete(const node_id& member) {
   const std::unique_lock lock(mutex_);
   names_.complete(member);
-  notify();
+  notify({});
 }
 
 caf::node_id named_actors::forget(const node_id& member) {
   const std::unique_lock lock(mutex_);
   names_.forget(member);
-  notify();
+  notify({});
   const auto entry = systems_.extract(member);
   return entry ? entry.mapped() : caf::node_id();
 }

@@ -29,8 +29,10 @@ class named_actors {
   /// must not call this object.
   using teller = std::function<void(const named_actor& changed)>;
   explicit named_actors(teller announce) : announce_(std::move(announce)) {}
-  /// The listener is called after each change on any node, and must not call this object.
-  void add_listener(std::function<void()> listener);
+  /// The listener is called after each change on any node, and must not call this object. An empty
+  /// name stands for all names.
+  using change_listener = std::function<void(const std::string& name)>;
+  void add_listener(change_listener listener);
 
   // -- the names on this node ---------------------------------------------------------------------
 
@@ -78,11 +80,11 @@ class named_actors {
   /// Counts one name less for the actor. Returns its handle if that was its last name.
   [[nodiscard]] caf::strong_actor_ptr take_name_from(caf::actor_id actor);
 
-  void notify() const;
+  void notify(const std::string& name) const;
 
   const teller announce_;
   mutable std::shared_mutex mutex_;
-  std::vector<std::function<void()>> listeners_;
+  std::vector<change_listener> listeners_;
   node_id self_;
   actor_names names_;
   std::map<caf::actor_id, handle_and_names> handles_;

@@ -1,5 +1,6 @@
 // Carries out the orders of the election on the service lane. The lock is never held during a call
-// to an actor, because that may run the program's code.
+// to an actor, because that may run the program's code. A turn visits only the handles and watchers
+// of the names that have changed, unless the election or the members have changed.
 #include "actors/remote/actor_names.hpp"
 #include "actors/remote/remote_proxy_caf.hpp"
 #include "actors/supervision/actor_service.hpp"
@@ -10,7 +11,6 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
-#include <list>
 #include <map>
 #include <mutex>
 #include <set>
@@ -63,12 +63,24 @@ class actor_service_driver final : public actor_service {
     std::set<std::string> signatures;
   };
   using handle_key = std::tuple<std::string, bool, signature_source>;
+  using handle_map = std::map<handle_key, caf::strong_actor_ptr>;
   struct watcher {
-    std::string name;
     std::shared_ptr<const change_handler> on_change;
     signature_source wanted;
     std::optional<std::pair<std::vector<caf::actor>, std::uint64_t>>
         last{};  // The actors and their fence.
+  };
+
+  /// The names whose handles and watchers a turn must visit.
+  struct changed_names {
+    bool has_all = false;
+    std::set<std::string> names;  // It has at most `handles_max` names.
+
+    /// An empty name stands for all names.
+    void add(const std::string& name) {
+      has_all = has_all || name.empty() || names.size() >= handles_max;
+      if (!has_all) names.insert(name);
+    }
   };
 
   /// Changes the election under the lock, and requests a call of `turn`.
@@ -77,6 +89,7 @@ class actor_service_driver final : public actor_service {
     {
       const std::lock_guard lock(mutex_);
       change(election_);
+      changed_.has_all = true;
     }
     request_turn();
   }
@@ -88,6 +101,13 @@ class actor_service_driver final : public actor_service {
       if (const auto self = service.lock()) self->request_turn();
     };
   }
+  void revisit(const std::string& name) {
+    {
+      const std::lock_guard lock(mutex_);
+      changed_.add(name);
+    }
+    request_turn();
+  }
   [[nodiscard]] std::set<std::string> signatures_of(signature_source source) const {
     return source == nullptr ? std::set<std::string>() : source(system_);
   }
@@ -95,6 +115,8 @@ class actor_service_driver final : public actor_service {
   void refuse_singleton_name(const std::string& name) const;
   /// Notes this node's actor with the name, which may be empty, after `names_` has it.
   void on_named(const std::string& name, const caf::actor& actor);
+  /// The caller holds the lock.
+  void copy_handles(const std::string& name, handle_map& output) const;
   void invalidate_handles(const std::string& name);
 
   // The functions below run on the service lane.
@@ -130,12 +152,13 @@ class actor_service_driver final : public actor_service {
   void start_singleton(const std::string& name, std::uint64_t fence);
   [[nodiscard]] std::vector<std::string> vacant_names();
   void on_singleton_ended(const std::string& name, caf::actor_id handle);
-  [[nodiscard]] time_point point_handles(time_point now);
+  void point_handles(const changed_names& changed, time_point now);
   /// Returns those of `actors` that should get messages now, or nothing if no node offers the name.
   [[nodiscard]] std::optional<std::vector<caf::actor>> choose(const std::string& name,
                                                               bool is_singleton,
                                                               std::vector<caf::actor> actors) const;
-  void notify_watchers();
+  void notify_watchers(const changed_names& changed);
+  void notify_watcher(const std::string& name, watcher& entry);
   /// The caller holds the lock.
   [[nodiscard]] node_id home_of(const caf::actor& actor) const {
     const remote_proxy* const proxy = proxy_in(actor);
@@ -146,21 +169,24 @@ class actor_service_driver final : public actor_service {
   const std::shared_ptr<remote_actors> names_;
   const caller call_;
 
-  mutable std::mutex mutex_;  // It guards the next seven members.
+  mutable std::mutex mutex_;  // It guards the next eight members.
   singleton_election election_;
   std::map<std::string, offered_singleton> offers_;
-  std::map<handle_key, caf::strong_actor_ptr> handles_;
+  handle_map handles_;
   std::map<std::string, caf::actor_addr> supervisors_;  // The named ones of this node.
-  std::list<watcher> new_watchers_;
+  std::multimap<std::string, watcher> new_watchers_;
+  changed_names changed_;
   bool follows_names_ = false;
   bool is_closed_ = false;
 
   // Only the service lane uses the members below.
   std::map<std::string, supervisor_handles> running_;
-  std::list<watcher> watchers_;
-  std::set<node_id> silent_members_;  // These members are suspected, or have no link.
+  std::multimap<std::string, watcher> watchers_;
+  std::vector<std::string> last_vacant_names_;
+  time_point all_due_at_ = time_point::max();  // The election or a waiting message is due then.
+  std::set<node_id> silent_members_;           // These members are suspected, or have no link.
   std::set<node_id> leaving_members_;
-  bool has_waiting_ = false;
+  std::set<handle_key> waiting_handles_;
   std::size_t unread_bytes_ = 0;
   bool has_cut_singleton_ = false;  // True if a singleton was killed in this stop.
   bool is_leaving_ = false;
@@ -173,7 +199,12 @@ void actor_service_driver::follow_names() {
   std::unique_lock lock(mutex_);
   const bool is_first = !std::exchange(follows_names_, true);
   lock.unlock();
-  if (is_first) names_->on_names_change(turn_requester());
+  if (is_first) {
+    names_->on_names_change([service = weak()](const std::string& name) {
+      if (const auto self = service.lock()) self->revisit(name);
+    });
+    revisit({});
+  }
   request_turn();
 }
 
@@ -190,6 +221,7 @@ void actor_service_driver::offer(const std::string& name, factory make_instance,
       throw std::invalid_argument("gossamer: a server offers at most 1024 singletons");
     offers_[name] = {std::make_shared<const factory>(std::move(make_instance)),
                      signatures_of(signatures)};
+    changed_.has_all = true;
   }
   invalidate_handles(name);
   follow_names();
@@ -230,14 +262,19 @@ void actor_service_driver::on_named(const std::string& name, const caf::actor& a
   if (needs_turn) request_turn();
 }
 
-void actor_service_driver::invalidate_handles(const std::string& name) {
-  std::vector<caf::strong_actor_ptr> handles;
-  std::unique_lock lock(mutex_);
+void actor_service_driver::copy_handles(const std::string& name, handle_map& output) const {
   for (auto entry = handles_.lower_bound({name, false, nullptr});
        entry != handles_.end() && std::get<0>(entry->first) == name; ++entry)
-    handles.push_back(entry->second);
+    output.insert(*entry);
+}
+
+void actor_service_driver::invalidate_handles(const std::string& name) {
+  handle_map handles;
+  std::unique_lock lock(mutex_);
+  copy_handles(name, handles);
   lock.unlock();
-  for (const auto& handle : handles) stable_handle::of(handle).invalidate();
+  for (const auto& [key, handle] : handles) stable_handle::of(handle).invalidate();
+  if (!handles.empty()) revisit(name);
 }
 
 caf::actor actor_service_driver::handle_of(const std::string& name, bool is_singleton,
@@ -256,11 +293,15 @@ caf::actor actor_service_driver::handle_of(const std::string& name, bool is_sing
     if (released.empty())
       throw std::invalid_argument("gossamer: a server has handles for at most 4096 names");
   }
+  const auto on_waiting = [service = weak(), name] {
+    if (const auto self = service.lock()) self->revisit(name);
+  };
   const auto handle = handles_[key] =
       stable_handle::make(system_, {.name = name,
                                     .signatures = signatures_of(wanted),
                                     .is_for_name = true,
-                                    .on_waiting = turn_requester()});
+                                    .on_waiting = on_waiting});
+  changed_.add(name);
   election_.set_calling();
   lock.unlock();
   follow_names();
@@ -273,8 +314,9 @@ void actor_service_driver::watch(const std::string& name, change_handler on_chan
   {
     const std::lock_guard lock(mutex_);
     if (is_closed_) return;
-    new_watchers_.push_back(
-        {name, std::make_shared<const change_handler>(std::move(on_change)), wanted});
+    new_watchers_.emplace(
+        name, watcher{std::make_shared<const change_handler>(std::move(on_change)), wanted});
+    changed_.add(name);
   }
   follow_names();
 }
@@ -289,7 +331,7 @@ void actor_service_driver::close() {
     std::unique_lock lock(mutex_);
     const auto handles = std::exchange(handles_, {});
     const auto offers = std::exchange(offers_, {});
-    watchers_.splice(watchers_.end(), new_watchers_);
+    watchers_.merge(new_watchers_);
     lock.unlock();
     watchers_.clear();
     for (const auto& [key, handle] : handles)
@@ -313,7 +355,7 @@ void actor_service_driver::update(const node::cluster_view& view) {
   if (silent == silent_members_ && leaving == leaving_members_) return;
   silent_members_ = std::move(silent);
   leaving_members_ = std::move(leaving);
-  request_turn();
+  revisit({});
 }
 
 std::vector<std::string> actor_service_driver::vacant_names() {
@@ -335,11 +377,15 @@ std::vector<std::string> actor_service_driver::vacant_names() {
 
 time_point actor_service_driver::turn(time_point now) {
   std::vector<std::string> vacant = vacant_names();
+  const bool has_new_vacancies = std::exchange(last_vacant_names_, vacant) != vacant;
   std::unique_lock lock(mutex_);
   election_.set_vacant_names(std::move(vacant));
   const auto orders = election_.tick(now, wall_microseconds());
-  time_point next = election_.wake();
-  watchers_.splice(watchers_.end(), new_watchers_);
+  changed_names changed = std::exchange(changed_, {});
+  // A status may promise that no handle sends to a former target.
+  changed.has_all |= has_new_vacancies || now >= all_due_at_ || !orders.messages.empty();
+  all_due_at_ = std::min(changed.has_all ? time_point::max() : all_due_at_, election_.wake());
+  watchers_.merge(new_watchers_);
   lock.unlock();
   for (const std::string& name : orders.overdue) {
     service_lane().log().warn(
@@ -350,24 +396,24 @@ time_point actor_service_driver::turn(time_point now) {
     caf::anon_send_exit(running_.extract(name).mapped().control, caf::exit_reason::kill);
   }
   for (const auto& [name, fence] : orders.starts) start_singleton(name, fence);
-  next = std::min(next, point_handles(now));
+  point_handles(changed, now);
   // A status must follow the names, and the messages that were sent to former targets.
   if (!orders.messages.empty()) names_->flush_outbox();
   for (const auto& [target, status] : orders.messages) send(target, wire::write_fields(status));
   for (const std::string& name : orders.stops)
     caf::anon_send_exit(running_.at(name).control, caf::exit_reason::user_shutdown);
-  notify_watchers();
+  notify_watchers(changed);
   if (const std::size_t unread = is_closing_ ? names_->unread_bytes_for_names() : 0;
       unread < std::exchange(unread_bytes_, unread))
     on_progress();
   // Nothing reports that a mailbox has become empty.
-  return is_closing_ && !has_left() ? std::min(next, now + milliseconds(10)) : next;
+  return is_closing_ && !has_left() ? std::min(all_due_at_, now + milliseconds(10)) : all_due_at_;
 }
 
 bool actor_service_driver::has_left() const {
   std::unique_lock lock(mutex_);
   const bool has_callers = election_.has_callers();
-  if (has_waiting_ || !election_.has_left(service_lane().now())) return false;
+  if (!waiting_handles_.empty() || !election_.has_left(service_lane().now())) return false;
   lock.unlock();
   return !has_callers || names_->unread_bytes_for_names() == 0;
 }
@@ -426,13 +472,14 @@ std::optional<std::vector<caf::actor>> actor_service_driver::choose(
   return actors;
 }
 
-time_point actor_service_driver::point_handles(time_point now) {
+void actor_service_driver::point_handles(const changed_names& changed, time_point now) {
   std::unique_lock lock(mutex_);
-  const auto handles = handles_;
+  handle_map handles = changed.has_all ? handles_ : handle_map();
+  for (const std::string& name : changed.names) copy_handles(name, handles);
   lock.unlock();
-  time_point next = time_point::max();
-  has_waiting_ = false;
+  if (changed.has_all) waiting_handles_.clear();
   for (const auto& [key, pointer] : handles) {
+    waiting_handles_.erase(key);
     const auto& [name, is_singleton, wanted] = key;
     stable_handle& handle = stable_handle::of(pointer);
     const std::uint64_t version = handle.version();
@@ -453,28 +500,35 @@ time_point actor_service_driver::point_handles(time_point now) {
     handle.set_targets(std::move(targets), version);
     if (const auto since = handle.refuse_older(now - wait_time_max,
                                                "no node has taken the message for 30 s", version)) {
-      has_waiting_ = true;
-      next = std::min(next, *since + wait_time_max);
+      waiting_handles_.insert(key);
+      all_due_at_ = std::min(all_due_at_, *since + wait_time_max);
     }
   }
-  return next;
+}
+
+void actor_service_driver::notify_watchers(const changed_names& changed) {
+  if (changed.has_all) {
+    for (auto& [name, entry] : watchers_) notify_watcher(name, entry);
+    return;
+  }
+  for (const std::string& name : changed.names) {
+    for (auto [entry, end] = watchers_.equal_range(name); entry != end; ++entry)
+      notify_watcher(name, entry->second);
+  }
 }
 
 // A singleton keeps its supervisor's handle when it restarts, so its fence shows that change.
-void actor_service_driver::notify_watchers() {
-  for (watcher& entry : watchers_) {
-    const std::vector<caf::actor> named = names_->find(entry.name, SIZE_MAX, entry.wanted);
-    std::pair current(named, std::uint64_t{0});
-    if (const std::lock_guard lock(mutex_); election_.is_offered(entry.name, node_stage::closing)) {
-      const auto holder = election_.holder_of(entry.name);
-      std::erase_if(current.first,
-                    [&](const auto& actor) { return !holder || home_of(actor) != holder->node; });
-      if (!current.first.empty()) current.second = holder->fence;
-    }
-    if (std::exchange(entry.last, current) == current) continue;
-    call_(
-        [on_change = entry.on_change, actors = std::move(current.first)] { (*on_change)(actors); });
+void actor_service_driver::notify_watcher(const std::string& name, watcher& entry) {
+  const std::vector<caf::actor> named = names_->find(name, SIZE_MAX, entry.wanted);
+  std::pair current(named, std::uint64_t{0});
+  if (const std::lock_guard lock(mutex_); election_.is_offered(name, node_stage::closing)) {
+    const auto holder = election_.holder_of(name);
+    std::erase_if(current.first,
+                  [&](const auto& actor) { return !holder || home_of(actor) != holder->node; });
+    if (!current.first.empty()) current.second = holder->fence;
   }
+  if (std::exchange(entry.last, current) == current) return;
+  call_([on_change = entry.on_change, actors = std::move(current.first)] { (*on_change)(actors); });
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 // Singletons and `any_of` in clusters whose nodes have different jobs.
+#include "tests/unit/growth.hpp"
 #include "tests/unit/testing/asking_caf.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -378,6 +379,26 @@ TEST_F(StableHandles, ThatNobodyHoldsMakeRoomForOthers) {
   held.reserve(4096);
   for (int i = 0; i < 4096; ++i) held.push_back(cluster.any_of(std::to_string(i)));
   EXPECT_THROW((void)cluster.any_of("one more"), std::invalid_argument);
+}
+
+TEST_F(StableHandles, ForANewNameCostTheSameHoweverManyThereAre) {
+  const auto work = [this](std::size_t count) {
+    std::size_t change_count = 0;
+    server io(logging_to(log));
+    const caf::actor worker = io.system().spawn<noting_actor>("a", &notes);
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::string name = std::to_string(i);
+      io.cluster().on_actors_change(name, [&change_count](const std::vector<caf::actor>& actors) {
+        change_count += actors.size();
+      });
+      const caf::actor handle = io.cluster().any_of(name);
+      io.run();
+      io.cluster().register_actor(name, worker);
+      ASSERT_EQ(ask(io, handle, "who"), "a");
+    }
+    EXPECT_EQ(change_count, count);
+  };
+  EXPECT_LT(gossamer::test::growth_of(150, work), gossamer::test::linear_growth_max);
 }
 
 }  // namespace gossamer::testing::supervision
