@@ -20,11 +20,11 @@ add_library(gossamer_actors STATIC
   supervision/supervisor_caf.cpp
   sending/message_types_caf.cpp
   sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/lane_holds.cpp
-  sending/operators.cpp
+  sending/join_log.cpp sending/operators.cpp
   sending/socket_operations.cpp sending/requests_caf.cpp sending/room_actors_caf.cpp sending/room_groups_caf.cpp
   sending/server_events.cpp sending/snapshot.cpp sending/socket_commands.cpp
   table/callback_scope.cpp table/names.cpp table/nsp_cell.cpp table/nsp_core.cpp table/server_core.cpp table/socket_core.cpp
-  table/removal_log.cpp table/socket_state.cpp sending/socket_endings.cpp)
+  table/removal_log.cpp table/socket_state.cpp table/work_budget.cpp sending/socket_endings.cpp)
 gossamer_library(gossamer_actors)
 target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_node gossamer_recovery
   gossamer_entities gossamer_history gossamer_revocation gossamer_presence)

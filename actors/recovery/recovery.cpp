@@ -479,16 +479,16 @@ void recovery::join(lane_index current_lane, const selection_job& job,
                          [&](recovery_session& session) { selected.push_back(&session); });
   for (recovery_session* const session : selected) {
     auto& state = away_state::of(*session);
-    const auto is_in = [&state](const rooms::room_ptr& room) {
-      return std::ranges::contains(state.rooms, room.get(), &rooms::room_ptr::get);
-    };
-    if (std::ranges::all_of(joined, is_in)) continue;
+    std::unordered_set<const rooms::room*> new_rooms;
+    for (const auto& room : joined) new_rooms.insert(room.get());
+    for (const auto& room : state.rooms) new_rooms.erase(room.get());
+    if (new_rooms.empty()) continue;
     if (is_late || state.is_offered) {
       if (!std::exchange(session->is_revoked, true)) lane_state.revoked.push_back(session->pid);
       continue;
     }
     for (const auto& room : joined) {
-      if (is_in(room)) continue;
+      if (new_rooms.erase(room.get()) == 0) continue;
       state.join(room);
       if (member_observer* const observer = state.nsp.observer)
         observer->on_joined_away(state.data.typed, room->name());

@@ -3,12 +3,12 @@
 #include "actors/sending/lane_holds.hpp"
 
 #include "actors/recovery/recovery.hpp"
+#include "actors/sending/join_log.hpp"
 #include "runtime/base/time.hpp"
+#include "runtime/cluster/exact_selection.hpp"
 
 #include <algorithm>
-#include <map>
 #include <ranges>
-#include <set>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -16,62 +16,30 @@
 namespace gossamer::detail {
 namespace {
 
-std::size_t bytes_of(const std::vector<std::string>& names) {
-  std::size_t sum = 0;
-  for (const auto& name : names) sum += sizeof(std::string) + name.size();
-  return sum;
-}
-
-/// The selection of a broadcast or a command, which the holds of a lane share. It has names,
-/// because it is applied to the rooms that a socket has in the end, and those need not exist yet.
-struct held_selection {
-  std::vector<std::string> to;  // The selected rooms that have holds. Empty selects all sockets.
-  std::vector<std::string> except;
-  std::shared_ptr<void> reservation{};
-
-  [[nodiscard]] bool selects(const std::unordered_set<std::string>& socket_rooms) const {
-    const auto is_in = [&socket_rooms](const auto& name) { return socket_rooms.contains(name); };
-    return (to.empty() || std::ranges::any_of(to, is_in)) && std::ranges::none_of(except, is_in);
-  }
-};
-
-struct held_broadcast : held_selection {
-  socketio::frame_set frames;
-};
-
-/// A join, or a removal that follows one.
-struct held_command : held_selection {
-  bool is_join = false;
-  std::optional<std::vector<std::string>> rooms;  // A disconnect or a close has none.
-};
-
 struct socket_hold {
   socket_core& socket;
   byte_reserver reserve;
   std::vector<rooms::room_ptr> rooms{};  // A null pointer stands for the whole namespace.
   std::vector<std::shared_ptr<const held_broadcast>> events{};
-  std::vector<std::shared_ptr<const held_command>> commands{};
-  std::map<std::string, std::uint64_t, std::less<>> joined_us{};  // Only joins cover these rooms.
-  std::size_t size_bytes = 0;
+  std::optional<join_log::reader> reader{};  // Only the hold of a new socket has one.
+  join_log::joined_rooms joins{};            // It is empty until `take_held_joins`.
+  std::size_t size_bytes = 0;                // The bytes of the events.
   std::uint64_t began_us = wall_microseconds();
   bool has_overflowed = false;
-  bool has_lost_commands = false;  // No restart makes such a hold whole again.
 
-  void forget_events() {
+  void forget_events(bool is_overflow) {
     events = decltype(events)();
     size_bytes = 0;
-    has_overflowed = has_lost_commands;
-  }
-  void overflow() {
-    has_lost_commands |= !std::exchange(commands, {}).empty();
-    forget_events();
-    has_overflowed = true;
+    has_overflowed = is_overflow;
   }
 };
 
 }  // namespace
 
 struct lane_holds {
+  explicit lane_holds(join_log::room_coverer cover) : log(std::move(cover)) {}
+
+  join_log log;
   std::unordered_map<const socket_core*, socket_hold> by_socket;
   std::unordered_map<const rooms::room*, std::unordered_set<socket_hold*>> by_room;
 };
@@ -90,19 +58,21 @@ socket_hold* hold_of(const socket_core* socket) {
 }
 
 /// Returns the rooms for which recovery stores the events of a socket that is about to recover.
-std::vector<rooms::room_ptr> rooms_in_recovery(const socket_core& socket) {
-  if (!socket.recovered || socket.state != socket_state::connecting) return {};
+std::unordered_set<const rooms::room*> rooms_in_recovery(const socket_core& socket) {
+  std::unordered_set<const rooms::room*> stored_rooms;
+  if (!socket.recovered || socket.state != socket_state::connecting) return stored_rooms;
   const recovery& sessions = *socket.nsp.server().recovering;
-  return sessions.rooms_of(socket.home_lane, sessions.pid_of(socket));
+  for (const auto& room : sessions.rooms_of(socket.home_lane, sessions.pid_of(socket)))
+    stored_rooms.insert(room.get());
+  return stored_rooms;
 }
 
 bool is_stored_by_recovery(const socket_core& socket, const selection_job& job) {
   if (!socket.recovered || socket.state != socket_state::connecting) return false;
-  const auto is_selected = [&job](const rooms::room_ptr& room) {
-    return std::ranges::contains(job.rooms, room.get(), &rooms::room_ptr::get);
-  };
+  const auto stored_rooms = rooms_in_recovery(socket);
   return std::ranges::contains(job.ids, socket.id, &selection_job::own_room::id) ||
-         std::ranges::any_of(rooms_in_recovery(socket), is_selected);
+         std::ranges::any_of(job.rooms,
+                             [&](const auto& room) { return stored_rooms.contains(room.get()); });
 }
 
 void announce_hold(const socket_core& socket, const rooms::room* room, bool begins) {
@@ -129,57 +99,62 @@ void cover_new_rooms(socket_hold& hold, const std::vector<std::string>& names) {
   for (const auto& name : names) {
     auto room = socket.nsp.rooms().find_or_create(name);
     if (socket.is_open() && socket.in(*room)) continue;
-    if (std::ranges::contains(stored_rooms, room.get(), &rooms::room_ptr::get)) continue;
-    cover_room(hold, std::move(room));
+    if (!stored_rooms.contains(room.get())) cover_room(hold, std::move(room));
   }
 }
 
-struct selected_holds {
-  std::vector<socket_hold*> holds;
-  held_selection selection;
+/// Promises a room of the join log to its lane, and announces it, until its destruction.
+class logged_room {
+ public:
+  logged_room(nsp_core& nsp, lane_index home, const std::string& name)
+      : nsp_(nsp), home_(home), room_(nsp.rooms().find_or_create(name)) {
+    room_->promise(home_);
+    announce(/*begins=*/true);
+  }
+  logged_room(const logged_room&) = delete;
+  logged_room& operator=(const logged_room&) = delete;
+  ~logged_room() {
+    announce(/*begins=*/false);
+    room_->withdraw(home_);
+  }
+
+ private:
+  void announce(bool begins) const {
+    if (const auto& nodes = nsp_.server().nodes)
+      nodes->room_changed(nsp_.name(), room_->name(), directory::joiner::members, begins);
+  }
+
+  nsp_core& nsp_;
+  const lane_index home_;
+  const rooms::room_ptr room_;
 };
 
-/// Finds the holds that a job may select, except those whose sockets have `mark`.
-selected_holds holds_of(const selection_job& job, lane_index current_lane, std::uint64_t mark) {
-  if (!job.except_names || job.skips_sockets) return {};
-  const auto& by_room = job.nsp.shard(current_lane).holds->by_room;
-  selected_holds selected;
-  const auto select = [&](const rooms::room* room) {
-    const auto found = by_room.find(room);
-    if (found == by_room.end()) return;
-    if (room != nullptr) selected.selection.to.emplace_back(room->name());
-    for (socket_hold* const hold : found->second) {
-      if (std::exchange(hold->socket.fan_out_mark, mark) != mark &&
-          !is_stored_by_recovery(hold->socket, job))
-        selected.holds.push_back(hold);
-    }
-  };
-  if (job.whole_nsp) select(nullptr);
-  for (const auto& room : job.rooms) select(room.get());
-  if (!selected.holds.empty()) selected.selection.except = *job.except_names;
-  return selected;
-}
-
-/// Appends a broadcast or a command to that list of each hold, which overflows if it does not fit.
-template <class Item>
-void keep_item(const std::vector<socket_hold*>& holds,
-               std::vector<std::shared_ptr<const Item>> socket_hold::* list, Item content,
-               std::size_t content_bytes) {
-  const std::size_t size_bytes = content_bytes + bytes_of(content.to) + bytes_of(content.except);
+/// Appends a broadcast to each hold, which overflows if it does not fit.
+void keep_event(const std::vector<socket_hold*>& holds, held_broadcast content) {
+  const std::size_t size_bytes = content.frames.size_bytes() + content.size_bytes();
   content.reservation =
-      holds.front()->reserve(size_bytes + holds.size() * sizeof(std::shared_ptr<Item>));
-  const auto item = std::make_shared<const Item>(std::move(content));
+      holds.front()->reserve(size_bytes + holds.size() * sizeof(std::shared_ptr<held_broadcast>));
+  const auto event = std::make_shared<const held_broadcast>(std::move(content));
   for (socket_hold* const hold : holds) {
-    (hold->*list).push_back(item);
+    hold->events.push_back(event);
     hold->size_bytes += size_bytes;
-    if (item->reservation == nullptr || hold->size_bytes > held_bytes_max ||
-        hold->events.size() + hold->commands.size() > held_events_max)
-      hold->overflow();
+    if (event->reservation == nullptr || hold->size_bytes > held_bytes_max ||
+        hold->events.size() > held_events_max)
+      hold->forget_events(/*is_overflow=*/true);
   }
 }
 
-std::unordered_set<std::string> room_set_of(const socket_core& socket) {
+room_name_set room_set_of(const socket_core& socket) {
   return rooms_of(socket.ref()) | std::views::as_rvalue | std::ranges::to<std::unordered_set>();
+}
+
+/// Returns what the lane's joins give to the socket in its present rooms, or no value if the hold
+/// has lost something.
+std::optional<join_log::joined_rooms> replay_joins(const socket_hold& hold) {
+  if (hold.has_overflowed) return std::nullopt;
+  if (!hold.reader) return join_log::joined_rooms();
+  const join_log& log = holds_beside(hold.socket)->log;
+  return log.replay(*hold.reader, log.has_joins() ? room_set_of(hold.socket) : room_name_set());
 }
 
 }  // namespace
@@ -188,12 +163,19 @@ std::vector<std::string> begin_hold(socket_core& socket, const std::vector<std::
                                     byte_reserver reserve) {
   drop_hold(socket);
   auto& holds = holds_beside(socket);
-  if (holds == nullptr) holds = std::make_shared<lane_holds>();
+  if (holds == nullptr) {
+    holds = std::make_shared<lane_holds>(
+        [&nsp = socket.nsp, home = socket.home_lane](const std::string& name) {
+          return std::make_shared<logged_room>(nsp, home, name);
+        });
+  }
   socket_hold& hold =
       holds->by_socket.emplace(&socket, socket_hold{socket, std::move(reserve)}).first->second;
   ++socket.nsp.hold_count;
   if (socket.state == socket_state::connecting && !socket.recovered) {
+    hold.reader = holds->log.add_reader(socket.created_at);
     cover_room(hold, {});
+    cover_room(hold, socket.nsp.rooms().find_or_create(cluster::undecided_mark));
     cover_room(hold, socket.nsp.rooms().find_or_create(id_of(socket.ref())));
   }
   cover_new_rooms(hold, names);
@@ -206,68 +188,68 @@ std::vector<std::string> begin_hold(socket_core& socket, const std::vector<std::
 
 void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark) {
-  if (job.flags.is_volatile) return;
-  auto [holds, selection] = holds_of(job, current_lane, mark);
-  std::erase_if(holds, [](const socket_hold* hold) { return hold->has_overflowed; });
-  if (holds.empty()) return;
-  keep_item(holds, &socket_hold::events, held_broadcast{std::move(selection), frames},
-            frames.size_bytes());
+  if (job.flags.is_volatile || !job.except_names || job.skips_sockets) return;
+  lane_holds& all_holds = *job.nsp.shard(current_lane).holds;
+  std::vector<socket_hold*> holds;
+  std::vector<std::string> held_rooms;
+  std::vector<std::string> logged_rooms;
+  const auto select = [&](const rooms::room* room) {
+    if (room != nullptr && all_holds.log.covers(room->name()))
+      logged_rooms.emplace_back(room->name());
+    const auto found = all_holds.by_room.find(room);
+    if (found == all_holds.by_room.end()) return;
+    if (room != nullptr) held_rooms.emplace_back(room->name());
+    for (socket_hold* const hold : found->second) {
+      if (std::exchange(hold->socket.fan_out_mark, mark) != mark && !hold->has_overflowed &&
+          !is_stored_by_recovery(hold->socket, job))
+        holds.push_back(hold);
+    }
+  };
+  if (job.whole_nsp) select(nullptr);
+  for (const auto& room : job.rooms) select(room.get());
+  const std::uint64_t number = all_holds.log.next_number();
+  if (!holds.empty())
+    keep_event(holds, {{number, std::move(held_rooms), *job.except_names}, frames});
+  if (!logged_rooms.empty())
+    all_holds.log.add(held_broadcast{{number, std::move(logged_rooms), *job.except_names}, frames});
 }
 
 void hold_join(const selection_job& job, lane_index current_lane,
                const std::vector<std::string>& names, std::optional<time_point> late_since) {
-  if (job.nsp.shard(current_lane).holds == nullptr) return;
-  auto [holds, selection] = holds_of(job, current_lane, next_mark());
-  // The join itself reaches a connected socket, and a recovering one through its session.
-  std::erase_if(holds, [late_since](const socket_hold* hold) {
-    return hold->socket.state != socket_state::connecting || hold->socket.recovered ||
-           hold->has_lost_commands || (late_since && hold->socket.created_at > *late_since);
-  });
-  if (holds.empty()) return;
-  keep_item(holds, &socket_hold::commands, held_command{std::move(selection), true, names},
-            bytes_of(names));
-  const std::uint64_t now_us = wall_microseconds();
-  for (socket_hold* const hold : holds) {
-    // A removal may have overtaken a late join, so only a new connection is safe.
-    if (late_since) hold->overflow();
-    if (hold->has_lost_commands) continue;
-    const std::size_t covered_count = hold->rooms.size();
-    cover_new_rooms(*hold, names);
-    for (const auto& room : hold->rooms | std::views::drop(covered_count))
-      hold->joined_us.emplace(room->name(), now_us);
-  }
+  const auto& holds = job.nsp.shard(current_lane).holds;
+  if (holds == nullptr || !holds->log.has_readers() || !job.except_names || job.skips_sockets)
+    return;
+  std::vector<std::string> selected;
+  selected.reserve(job.rooms.size());
+  for (const auto& room : job.rooms) selected.emplace_back(room->name());
+  if (selected.empty() && !job.whole_nsp) return;
+  holds->log.add(held_command{{holds->log.next_number(), std::move(selected), *job.except_names},
+                              names,
+                              /*is_join=*/true,
+                              wall_microseconds(),
+                              late_since});
 }
 
 void hold_removal(const nsp_core& nsp, lane_index current_lane, const socket_removal& removal) {
-  const auto& all_holds = nsp.shard(current_lane).holds;
-  if (all_holds == nullptr) return;
-  std::vector<socket_hold*> holds;
-  for (socket_hold& hold : all_holds->by_socket | std::views::values) {
-    if (!hold.commands.empty()) holds.push_back(&hold);
-  }
-  if (holds.empty()) return;
-  keep_item(holds, &socket_hold::commands,
-            held_command{{removal.to, removal.except}, false, removal.rooms},
-            removal.rooms ? bytes_of(*removal.rooms) : 0);
+  const auto& holds = nsp.shard(current_lane).holds;
+  if (holds == nullptr || !holds->log.has_joins()) return;
+  holds->log.add(
+      held_command{{holds->log.next_number(), removal.to, removal.except}, removal.rooms});
 }
 
 std::vector<std::string> take_held_joins(const socket_core& socket) {
   socket_hold* const hold = hold_of(&socket);
-  if (hold == nullptr || hold->commands.empty()) return {};
-  auto socket_rooms = room_set_of(socket);
-  std::set<std::string> new_rooms;
-  for (const auto& command : std::exchange(hold->commands, {})) {
-    if (!command->selects(socket_rooms)) continue;
-    const auto names = command->rooms ? *command->rooms : std::vector(std::from_range, new_rooms);
-    for (const auto& name : names) {
-      if (command->is_join) {
-        if (socket_rooms.insert(name).second) new_rooms.insert(name);
-      } else if (new_rooms.erase(name) != 0) {
-        socket_rooms.erase(name);
-      }
-    }
+  if (hold == nullptr) return {};
+  hold->joins = replay_joins(*hold).value_or(join_log::joined_rooms());
+  if (hold->joins.empty()) return {};
+  auto events = holds_beside(socket)->log.events_of(hold->joins);
+  for (const auto& event : hold->events) events.try_emplace(event->number, event);
+  hold->events.assign_range(events | std::views::values);
+  std::vector<std::string> new_rooms;
+  for (const auto& [name, join] : hold->joins) {
+    if (join.is_new) new_rooms.push_back(name);
   }
-  return {new_rooms.begin(), new_rooms.end()};
+  return new_rooms;
 }
 
 std::vector<socketio::frame_set> take_held_events(const socket_core& socket) {
@@ -296,19 +278,22 @@ void drop_hold(socket_core& socket) {
     announce_hold(socket, room.get(), /*begins=*/false);
     if (room) room->withdraw(socket.home_lane);
   }
+  if (hold->reader) holds->log.remove_reader(*hold->reader);
   holds->by_socket.erase(&socket);
   if (holds->by_socket.empty()) holds.reset();
   --socket.nsp.hold_count;
 }
 
 std::optional<std::uint64_t> held_since(const socket_core& socket, std::string_view room) {
-  const socket_hold* const hold = hold_of(&socket);
-  const auto is_named = [room](const rooms::room_ptr& held) {
-    return held && held->name() == room;
-  };
-  if (hold == nullptr || std::ranges::none_of(hold->rooms, is_named)) return std::nullopt;
-  const auto joined = hold->joined_us.find(room);
-  return std::max(hold->began_us, joined == hold->joined_us.end() ? 0 : joined->second);
+  socket_hold* const hold = hold_of(&socket);
+  if (hold == nullptr) return std::nullopt;
+  const auto& by_room = holds_beside(socket)->by_room;
+  const auto named_room = socket.nsp.rooms().find(room);
+  const auto covering = named_room ? by_room.find(named_room.get()) : by_room.end();
+  if (covering != by_room.end() && covering->second.contains(hold)) return hold->began_us;
+  const auto join = hold->joins.find(room);
+  if (join == hold->joins.end()) return std::nullopt;
+  return std::max(hold->began_us, join->second.arrived_us);
 }
 
 // -- functions of <gossamer/detail/held_events.hpp>; socket_operations.cpp has the others ---------
@@ -320,14 +305,15 @@ void extend_hold(const socket_ref& socket_handle, const std::vector<std::string>
 void restart_hold(const socket_ref& socket_handle) {
   socket_hold* const hold = hold_of(on_lane(socket_handle));
   if (hold == nullptr) return;
-  hold->forget_events();
+  hold->forget_events(/*is_overflow=*/false);
+  if (hold->reader) hold->reader->events_after = holds_beside(hold->socket)->log.next_number();
   hold->began_us = wall_microseconds();
 }
 
 hold_state state_of_hold(const socket_ref& socket_handle) {
   const socket_hold* const hold = hold_of(on_lane(socket_handle));
   if (hold == nullptr) return hold_state::none;
-  return hold->has_overflowed ? hold_state::overflowed : hold_state::whole;
+  return replay_joins(*hold) ? hold_state::whole : hold_state::overflowed;
 }
 
 }  // namespace gossamer::detail

@@ -24,13 +24,14 @@ namespace gossamer::detail {
 /// fan-out has served or excluded. The lane must have holds.
 void hold_broadcast(const selection_job& job, lane_index current_lane,
                     const socketio::frame_set& frames, std::uint64_t mark);
-/// Gives a join command to the holds of the new sockets that it may select. `late_since` is the
-/// time at which a late command was issued.
+/// Logs a join command for the lane's new sockets; see join_log.hpp. The job must have a room for
+/// each name that it selects. `late_since` is the time at which a late command was issued.
 void hold_join(const selection_job& job, lane_index current_lane,
                const std::vector<std::string>& names, std::optional<time_point> late_since);
-/// Gives a leave, a disconnect or a close to the holds that have a join, which it may undo.
+/// Logs a leave, a disconnect or a close, if the lane has a join that it may undo.
 void hold_removal(const nsp_core& nsp, lane_index current_lane, const socket_removal& removal);
-/// Takes out the held commands, and returns the rooms that they add to the socket's present ones.
+/// Returns the rooms that the logged commands add to the socket's present ones, and gives the later
+/// events of the joined rooms to its hold.
 [[nodiscard]] std::vector<std::string> take_held_joins(const socket_core& socket);
 /// Takes out the held events that select the socket in its present rooms, and keeps the others.
 [[nodiscard]] std::vector<socketio::frame_set> take_held_events(const socket_core& socket);

@@ -87,9 +87,10 @@ struct selection_job {
     return mask;
   }
 
-  /// Returns `lanes()`, plus the lanes whose only selected sockets may still be connecting.
+  /// Returns `lanes()`, plus the lanes whose only selected sockets may still be connecting. A
+  /// socket with a hold may get any room.
   [[nodiscard]] std::uint64_t lanes_with_connecting() const {
-    return whole_nsp ? all_lanes() : lanes();
+    return whole_nsp || except_names ? all_lanes() : lanes();
   }
   [[nodiscard]] std::uint64_t all_lanes() const {
     return ~std::uint64_t{0} >> (lane_count_max - nsp.server().lanes().size());

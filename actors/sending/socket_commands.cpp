@@ -42,6 +42,18 @@ recovery* commanded_sessions(const server_core& server) {
   return server.recovering != nullptr && server.recovering->revokes() ? server.recovering : nullptr;
 }
 
+/// Makes the job of a command. A socket with a hold may get its rooms before the command reaches
+/// its lane, so the job then has the rooms of all its names, also those without members.
+job_ptr command_job(nsp_core& nsp, const recipients& selection) {
+  std::vector<rooms::room_ptr> named_rooms;
+  if (nsp.hold_count != 0) {
+    for (const auto* const names : {&selection.sockets.rooms, &selection.sockets.except}) {
+      for (const auto& name : *names) named_rooms.push_back(nsp.rooms().find_or_create(name));
+    }
+  }
+  return std::make_shared<const selection_job>(nsp, selection);
+}
+
 /// The rooms of a join command. Each room is promised to the selected lanes until they have run the
 /// join, so that the sender's next emit to the room follows the join there. Any thread.
 class promised_rooms {
@@ -133,9 +145,8 @@ error_code remove_access(const nsp_ref& nsp, const recipients& selection,
       command.issued_at = timing.source.issued_at;
       (void)nodes->send(std::move(command), cluster::priority::control);
     }
-    auto job = std::make_shared<const selection_job>(*nsp.core, selection);
-    // A hold may have a join for this command to undo, whichever rooms the command selects.
-    const auto lanes = job->except_names ? job->all_lanes() : job->lanes_with_connecting();
+    auto job = command_job(*nsp.core, selection);
+    const auto lanes = job->lanes_with_connecting();
     return {std::move(job), lanes};
   };
   return on_receivers(server, revoking, delivery_cost, post_kind::control, choose,
@@ -193,8 +204,8 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
                                               timing.source.issued_at},
                         cluster::priority::control);
     }
-    auto job = std::make_shared<const selection_job>(*nsp.core, selection);
-    const auto lanes = job->lanes();
+    auto job = command_job(*nsp.core, selection);
+    const auto lanes = job->except_names ? job->all_lanes() : job->lanes();
     joined->promise(job, lanes);
     return {std::move(job), lanes};
   };
@@ -222,10 +233,15 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
 
 error_code sockets_leave(const nsp_ref& nsp, const recipients& selection,
                          std::vector<std::string> names, const command_source& source) {
-  const auto action = [](socket_core& socket, const socket_removal& removal,
-                         const dated_command& timing) {
+  // A long list is indexed, so that a socket with few rooms costs little.
+  constexpr std::size_t short_list_max = 16;
+  const auto long_list =
+      names.size() > short_list_max ? std::make_shared<const room_list>(names) : nullptr;
+  const auto action = [long_list](socket_core& socket, const socket_removal& removal,
+                                  const dated_command& timing) {
     const std::size_t rooms_before = socket.memberships().size();
-    (void)remove_from_rooms(socket, *removal.rooms);
+    (void)(long_list != nullptr ? remove_from_rooms(socket, long_list->joined_by(socket.ref()))
+                                : remove_from_rooms(socket, *removal.rooms));
     // A newer socket may have been granted the room again. Closing its connection makes the client
     // reconnect, instead of losing the room unnoticed.
     return timing.precedes(socket) && socket.memberships().size() < rooms_before

@@ -61,6 +61,7 @@ std::optional<std::vector<std::string>> removal_log::remaining(
   std::vector<std::size_t> keys{selection_key(nsp, std::nullopt)};
   for (const auto& room : rooms) keys.push_back(selection_key(nsp, room));
   const auto is_in = [&rooms](const std::string& room) { return rooms.contains(room); };
+  std::set<std::string_view> taken_rooms;
   const std::lock_guard lock(mutex_);
   if (forgotten_until_ >= join.issued_at) return std::nullopt;
   for (const auto key : keys) {
@@ -75,9 +76,10 @@ std::optional<std::vector<std::string>> removal_log::remaining(
                                  present.empty() ? std::string() : present.front()))
         continue;
       if (!later.removal->rooms) return std::nullopt;
-      for (const auto& room : *later.removal->rooms) std::erase(joined, room);
+      taken_rooms.insert(later.removal->rooms->begin(), later.removal->rooms->end());
     }
   }
+  std::erase_if(joined, [&taken_rooms](const auto& room) { return taken_rooms.contains(room); });
   return joined;
 }
 

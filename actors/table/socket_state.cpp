@@ -6,6 +6,10 @@
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/siphash.hpp"
 
+#include <algorithm>
+#include <map>
+#include <ranges>
+
 namespace gossamer::detail {
 
 bool connected(const socket_ref& socket_handle) {
@@ -27,10 +31,42 @@ std::vector<std::string> rooms_of(const socket_ref& socket_handle) {
 bool is_in_room(const socket_ref& socket_handle, std::string_view room) {
   const auto* socket = on_lane(socket_handle);
   if (socket == nullptr) return false;
-  for (const auto& membership : socket->memberships()) {
-    if (membership.joined_room->name() == room) return true;
+  // Comparing a few names is cheaper than the lock of the table of rooms.
+  constexpr std::size_t few_rooms = 32;
+  if (socket->memberships().size() > few_rooms) {
+    if (const auto found = socket->nsp.rooms().find(room); found && socket->in(*found)) return true;
+  } else {
+    for (const auto& membership : socket->memberships()) {
+      if (membership.joined_room->name() == room) return true;
+    }
   }
   return socket->state != socket_state::closed && room == id_of(socket_handle);
+}
+
+room_list::room_list(const std::vector<std::string>& names) {
+  sorted_.reserve(names.size());
+  for (const auto& name : names) sorted_.emplace_back(name, sorted_.size());
+  std::ranges::sort(sorted_);
+  const auto repeats = std::ranges::unique(sorted_, {}, &decltype(sorted_)::value_type::first);
+  sorted_.erase(repeats.begin(), repeats.end());
+}
+
+std::vector<std::string> room_list::joined_by(const socket_ref& socket_handle) const {
+  const auto* socket = on_lane(socket_handle);
+  if (socket == nullptr) return {};
+  std::map<std::size_t, std::string> by_place;
+  if (sorted_.size() <= socket->memberships().size()) {
+    for (const auto& [name, place] : sorted_) {
+      if (is_in_room(socket_handle, name)) by_place.emplace(place, name);
+    }
+  } else {
+    for (const auto& name : rooms_of(socket_handle)) {
+      const auto entry =
+          std::ranges::lower_bound(sorted_, name, {}, &decltype(sorted_)::value_type::first);
+      if (entry != sorted_.end() && entry->first == name) by_place.emplace(entry->second, name);
+    }
+  }
+  return by_place | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
 }
 
 handshake handshake_of(const socket_ref& socket_handle) {

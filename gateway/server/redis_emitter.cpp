@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -57,8 +58,9 @@ struct redis_emitter::choice {
 namespace {
 
 void add_once(std::vector<std::string>& names, const room_names& rooms) {
+  std::set<std::string> known(names.begin(), names.end());
   for (const auto& room : rooms.names) {
-    if (std::find(names.begin(), names.end(), room) == names.end()) names.push_back(room);
+    if (known.insert(room).second) names.push_back(room);
   }
 }
 

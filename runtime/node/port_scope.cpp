@@ -2,6 +2,7 @@
 // other's messages, and hashes rooms into the keys by which messages are routed.
 #include "runtime/node/port_scope.hpp"
 
+#include "runtime/cluster/exact_selection.hpp"
 #include "runtime/cluster/message_routing.hpp"
 #include "runtime/cluster/service.hpp"
 
@@ -40,8 +41,17 @@ std::vector<directory::room_key> port_scope::keys_of(std::string_view nsp,
 
 std::vector<directory::room_key> port_scope::keys_of(cluster::message& content) const {
   const cluster::selection* const selection = selection_of(content);
-  return selection == nullptr ? std::vector<directory::room_key>()
-                              : keys_of(*scoped_name_of(content), selection->rooms);
+  if (selection == nullptr) return {};
+  const std::string& nsp = *scoped_name_of(content);
+  auto keys = keys_of(nsp, selection->rooms);
+  // The request that confirms a join takes the same way as the join.
+  const auto* const count = std::get_if<cluster::count_sockets>(&content);
+  const bool concerns_join = count != nullptr
+                                 ? count->purpose == cluster::count_purpose::published
+                                 : std::holds_alternative<cluster::sockets_join>(content);
+  if (concerns_join && !selection->rooms.empty())
+    keys.push_back(keys_.room(nsp, cluster::undecided_mark));
+  return keys;
 }
 
 }  // namespace gossamer::node

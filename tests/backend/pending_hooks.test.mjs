@@ -188,6 +188,49 @@ const cases = {
     assert.deepEqual(await packetsOf(other), ['CONNECT']);
   },
 
+  async 'a join reaches a client whose user or room only the reply names'(stage, { sender, connecting, emit, packetsOf }) {
+    const pending = [];
+    for (let index = 0; index < 4; index++) pending.push(await connecting(undefined));
+    await api(sender, 'join', { to: ['user:cookie 3'], rooms: ['cookie:1'] });
+    await emit({ to: ['cookie:1'], event: 'early' });
+    assert.equal((await api(sender, 'join', { to: ['user:cookie 0'], rooms: ['cookie:1'] })).complete, true);
+    await api(sender, 'join', { to: ['cookie:given'], rooms: ['cookie:2'] });
+    await emit({ to: ['cookie:1'], event: 'first' }, { all: true, event: 'all' }, { to: ['cookie:1', 'cookie:2'], event: 'both' });
+    const expected = [['first', 'all', 'both'], ['all', 'both'], ['all'], ['early', 'first', 'all', 'both']];
+    for (const [index, [client, hook]] of pending.entries()) {
+      hook.answer({ sub: `cookie ${index}`, rooms: index === 1 ? ['cookie:given'] : [] });
+      assert.deepEqual(await packetsOf(client), ['CONNECT', ...expected[index]]);
+    }
+    assert.equal((await api(sender, 'count', { to: ['cookie:1'] })).count, 2);
+    assert.equal((await api(sender, 'count', { to: ['cookie:2'] })).count, 1);
+  },
+
+  async 'joins and leaves for a user that only the reply names count in their order'(stage, { sender, connecting, packetsOf }) {
+    for (const steps of ['join:a join:b leave:b', 'leave:a join:a', 'join:a leave:a join:a']) {
+      const to = [`user:cookie ${steps}`];
+      const [client, hook] = await connecting(undefined);
+      for (const [route, room] of steps.split(' ').map((step) => step.split(':'))) {
+        await api(sender, route, { to, rooms: [room], ...route === 'leave' && { bar: false } });
+      }
+      hook.answer({ sub: `cookie ${steps}` });
+      await packetsOf(client);
+      const { sockets: [{ rooms }] } = await api(sender, 'sockets', { to });
+      assert.deepEqual(rooms.filter((room) => room.length === 1), ['a'], steps);
+    }
+  },
+
+  async 'a join outlasts too many waiting events if the hook is asked again'(stage, { sender, connecting, emit, packetsOf }) {
+    const to = ['user:flooded'];
+    const [client, hook] = await connecting({ sub: 'flooded', rooms: ['flooded:token'] });
+    await api(sender, 'join', { to, rooms: ['flooded:1'] });
+    for (let sent = 0; sent < 9; sent++) await emit({ to, event: 'large', args: ['x'.repeat(500_000)] });
+    await emit({ to: ['flooded:1'], event: 'outdated' });
+    await api(sender, 'leave', { to, rooms: ['flooded:token'], bar: false });
+    hook.answer({});
+    assert.deepEqual(await packetsOf(client), ['CONNECT']);
+    assert.equal((await api(sender, 'count', { to: ['flooded:1'] })).count, 1);
+  },
+
   async 'a leave undoes a join that waits for the connect hook'(stage, { sender, connecting, emit, packetsOf }) {
     for (const to of ['user:undone', 'undone:1', 'undone:given']) {
       const [client, hook] = await connecting({ sub: 'undone' });

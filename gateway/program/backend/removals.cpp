@@ -35,12 +35,10 @@ task<> close_barred_members(context_ptr app, std::string user_room, std::string 
 
 // Keeps the client from joining the command's rooms again. A command for all sockets only empties a
 // room, so it does not shut out a socket that was not in it.
-void forbid_rooms(context& app, const socket& client, const names& current_rooms,
+void forbid_rooms(context& app, const socket& client, const names& lost_rooms,
                   const socket_removal& command) {
   client_state& state = state_of(client);
-  for (const auto& room : *command.rooms) {
-    if (command.to.empty() && std::ranges::find(current_rooms, room) == current_rooms.end())
-      continue;
+  for (const auto& room : command.to.empty() ? lost_rooms : *command.rooms) {
     if (rule_for(room, state.allowed, app.config.join_rooms) != join_rule::allowed) continue;
     if (state.removed().add(room)) continue;
     state.removed_rooms.reset();
@@ -164,15 +162,15 @@ void serve_removals(const context_ptr& app) {
       for (const socket& client : selected) note_access(*app, client, "disconnected", "api");
       return;
     }
-    const std::set<std::string_view> removed(command.rooms->begin(), command.rooms->end());
+    if (selected.empty()) return;
+    const detail::room_list removed(*command.rooms);
     for (const socket& client : selected) {
-      const names current_rooms = client.rooms();
-      for (const auto& room : current_rooms) {
-        if (!removed.contains(room)) continue;
+      const names lost_rooms = removed.joined_by(client.ref());
+      for (const auto& room : lost_rooms) {
         note_access(*app, client, "removed", "api", {room});
         send_left_notice(client, room, "leave");
       }
-      forbid_rooms(*app, client, current_rooms, command);
+      forbid_rooms(*app, client, lost_rooms, command);
     }
   });
   main_nsp.on_join_room([app](std::string_view room, const socket& client) {

@@ -4,12 +4,14 @@
 // A *hold* is no membership: counts, lists, presence and emits with acks do not see it, and it
 // keeps no volatile event. An event that selects the socket through a room that it has already, or
 // that its recovering session has, goes its usual way. The hold of a new socket also keeps the
-// events for its id and for the whole namespace, and each `sockets_join` that selects it, with the
-// later events of those rooms. A socket has at most one hold, which ends with it.
+// events for its id and for the whole namespace. It gets each `sockets_join` that selects the rooms
+// which the socket has in the end, with the later events of the joined rooms. A socket has at most
+// one hold, which ends with it.
 //
 // Runs on: the socket's lane. The functions do nothing for a socket that is gone.
 // Limits: `held_events_max`, `held_bytes_max` and the caller's budget. At a limit the hold
-// overflows: it frees its events, and sends none.
+// overflows: it frees its events, and sends none. It also overflows if it needs a join, or an event
+// behind one, that its lane has had to forget.
 #pragma once
 
 #include "gossamer/detail/operations.hpp"

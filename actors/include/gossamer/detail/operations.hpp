@@ -209,6 +209,17 @@ void nsp_single_lane(const nsp_ref& nsp);
 [[nodiscard]] std::vector<std::string> rooms_of(const socket_ref& socket_handle);
 /// Returns true if `rooms_of` has this room, without copying the names.
 [[nodiscard]] bool is_in_room(const socket_ref& socket_handle, std::string_view room);
+/// A list of rooms that many sockets are compared with.
+class room_list {
+ public:
+  explicit room_list(const std::vector<std::string>& names);
+  /// Returns the names that `rooms_of` has, each once, in the order of the list. The cost follows
+  /// the list or the socket's rooms, whichever is shorter.
+  [[nodiscard]] std::vector<std::string> joined_by(const socket_ref& socket_handle) const;
+
+ private:
+  std::vector<std::pair<std::string, std::size_t>> sorted_;  // Each name with its first place.
+};
 [[nodiscard]] handshake handshake_of(const socket_ref& socket_handle);
 [[nodiscard]] boost::json::object& data_of(const socket_ref& socket_handle);
 [[nodiscard]] std::shared_ptr<void> typed_data_of(const socket_ref& socket_handle,

@@ -201,7 +201,9 @@ class Mirror {
   follow(joins, name) {
     const { socket } = this;
     if (!this.#integration.owns(socket.adapter)) return;
-    const room = name[0] === '\0' ? [...socket.rooms].find((joined) => nameOfRoom(joined) === name) ?? roomOfName(name) : name;
+    let room = roomOfName(name);
+    // An object stands in for a room that its name does not spell out, and the socket may have the room itself.
+    if (room instanceof Object) room = socket.rooms.values().find((joined) => nameOfRoom(joined) === name) ?? room;
     this.#knownChange = name;
     try {
       if (joins) unguarded(() => socket.join([room]));
