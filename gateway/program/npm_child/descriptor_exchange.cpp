@@ -30,6 +30,7 @@ void descriptor_exchange::listen(node_tag tag) {
   ::unlink(path_.c_str());
   const auto address = http::parse_address("unix:" + path_, 0);
   unique_fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!socket) return tag_.reset();  // No descriptor is free, so the next call tries again.
   if (!address || ::bind(socket.get(), address->get(), address->size) != 0 ||
       ::listen(socket.get(), SOMAXCONN) != 0 || !home_.watch(socket.get(), *this, EPOLLIN)) {
     return home_.log().warn("cannot listen on {}, so other workers relay this one's WebSockets: {}",
@@ -50,6 +51,7 @@ void descriptor_exchange::stop_listening() {
 // `listen`.
 void descriptor_exchange::on_ready(std::uint32_t) {
   unique_fd accepted(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  if (accepted && !has_trusted_peer(accepted.get())) return;
   if (accepted) return add_source(std::move(accepted), source_number{++accepted_count_});
   if (errno != EAGAIN && errno != ECONNABORTED) stop_listening();
 }
@@ -85,6 +87,7 @@ bool descriptor_exchange::offer_socket(node_tag tag, std::string_view offer, int
   const auto address = http::parse_address("unix:" + path_of(tag), 0);
   const unique_fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!address || ::connect(socket.get(), address->get(), address->size) != 0) return false;
+  if (!has_trusted_peer(socket.get())) return false;
   wire::field_writer writer;
   writer(passed_upgrade{.socket_offer = offer});
   return descriptor_message({writer.text.data(), writer.text.size()}).send(socket.get(), fd) > 0;

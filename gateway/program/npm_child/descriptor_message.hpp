@@ -5,8 +5,19 @@
 #include <array>
 #include <cstring>
 #include <sys/socket.h>
+#include <unistd.h>
 
 namespace gossamer::npm_child {
+
+/// Returns true if the peer is this user or root. Any user can take an abstract name, or make a
+/// folder in /tmp that was removed. Root counts because a worker may have listened before it gave
+/// up root.
+[[nodiscard]] inline bool has_trusted_peer(int socket) {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  return ::getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
+         (peer.uid == ::geteuid() || peer.uid == 0);
+}
 
 /// Its calls do not block. They return the packet's size in bytes, or -1 with `errno`.
 class descriptor_message {

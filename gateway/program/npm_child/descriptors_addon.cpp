@@ -88,8 +88,10 @@ int connect_to(const arguments& input) {
   std::memcpy(address.sun_path, path.iov_base, path.iov_len);
   const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | socket_flags, 0);
   if (fd < 0) return -errno;
-  if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return fd;
-  const int error = -errno;
+  const bool is_connected =
+      ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  if (is_connected && gossamer::npm_child::has_trusted_peer(fd)) return fd;
+  const int error = is_connected ? -EACCES : -errno;
   ::close(fd);
   return error;
 }

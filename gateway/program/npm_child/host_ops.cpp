@@ -5,6 +5,7 @@
 
 #include "gateway/http/socket_address.hpp"
 #include "gateway/ops/health.hpp"
+#include "gateway/program/npm_child/descriptor_message.hpp"
 #include "gateway/program/npm_child/merged_metrics.hpp"
 #include "gateway/server/listen_address.hpp"
 
@@ -64,15 +65,6 @@ socket_address report_address(const std::string& shared_address, unsigned worker
   return socket_address::abstract(fmt::format("gossamer-ops/{}/{}", worker, shared_address));
 }
 
-/// Returns true if the peer is this user or root. The check is needed because any user can take an
-/// abstract name. Root counts because a worker may have listened before it gave up root.
-bool has_trusted_peer(const unique_fd& connection) {
-  ucred peer{};
-  socklen_t size = sizeof peer;
-  return ::getsockopt(connection.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
-         (peer.uid == ::geteuid() || peer.uid == 0);
-}
-
 std::vector<worker_report> connect_to_workers(const std::string& shared_address) {
   std::vector<worker_report> reports;
   unique_fd socket;
@@ -83,7 +75,7 @@ std::vector<worker_report> connect_to_workers(const std::string& shared_address)
     const bool is_connected = ::connect(socket.get(), address.get(), address.size) == 0;
     if (!is_connected && errno != EAGAIN) continue;  // With EAGAIN, a worker's backlog is full.
     unique_fd connection = std::exchange(socket, {});
-    if (!is_connected || has_trusted_peer(connection))
+    if (!is_connected || has_trusted_peer(connection.get()))
       reports.push_back({worker, {}, std::move(connection)});
   }
   return reports;

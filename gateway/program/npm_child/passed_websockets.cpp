@@ -49,9 +49,9 @@ void passed_websockets::adopt(source_number source, const passed_upgrade& upgrad
   http::detached_connection connection{
       std::move(fd), http::read_peer(upgrade.address).value_or(http::peer_address()),
       std::string(upgrade.request)};
-  const std::size_t count_max = server_.options().connections_max;
-  if (count_max != 0 && server_.connections().count() >= count_max)
-    return server_.turn_away(std::move(connection));
+  const http::admission verdict = whole_server_.admit(connection, /*has_tls=*/false);
+  if (verdict == http::admission::close) return;
+  if (verdict == http::admission::turn_away) return server_.turn_away(std::move(connection));
   server_.begin(std::move(connection),
                 upgrade.pipe == 0 ? nullptr : pipes_.make_filter(source, upgrade.pipe));
 }

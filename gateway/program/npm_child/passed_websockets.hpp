@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gateway/http/lane_server.hpp"
+#include "gateway/http/server.hpp"
 #include "gateway/program/npm_child/app_link.hpp"
 #include "gateway/program/npm_child/pipe_links.hpp"
 #include "runtime/base/unique_fd.hpp"
@@ -17,9 +18,13 @@ namespace gossamer::npm_child {
 class passed_websockets {
  public:
   /// A WebSocket is refused if a server with another name than `server_name` has accepted it.
-  passed_websockets(app_link& link, pipe_links& pipes, http::lane_server& server,
+  passed_websockets(app_link& link, pipe_links& pipes, http::server& whole_server, lane& home,
                     std::string server_name)
-      : link_(link), pipes_(pipes), server_(server), server_name_(std::move(server_name)) {}
+      : link_(link),
+        pipes_(pipes),
+        whole_server_(whole_server),
+        server_(whole_server.part_of(home)),
+        server_name_(std::move(server_name)) {}
 
   /// Takes what `descriptor_exchange::on_upgrade` gets.
   void adopt(source_number source, const passed_upgrade& upgrade, unique_fd fd);
@@ -40,6 +45,7 @@ class passed_websockets {
 
   app_link& link_;
   pipe_links& pipes_;
+  http::server& whole_server_;
   http::lane_server& server_;
   const std::string server_name_;
   /// The connections by their session, as `set_tcp_option` names it.

@@ -146,7 +146,7 @@ function isAlive(pid) {
   try {
     return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
   } catch {
-    return false;
+    return existsSync(`/proc/${pid}`); // The read also fails if no descriptor is free.
   }
 }
 
