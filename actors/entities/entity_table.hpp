@@ -11,7 +11,7 @@
 // Limits: `entities_max` in all lanes together. `sharding` bounds the calls that wait.
 #pragma once
 
-#include "actors/entities/entity_store.hpp"
+#include "actors/store/entity_store.hpp"
 #include "gossamer/entities.hpp"
 #include "runtime/entities/record_node.hpp"
 #include "runtime/entities/sharding.hpp"

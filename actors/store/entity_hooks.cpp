@@ -1,8 +1,8 @@
 // Loads and saves entities with the server's database, many in one commit.
 #include "actors/store/entity_hooks.hpp"
 
-#include "actors/entities/entity_store.hpp"
 #include "actors/handlers/user_call.hpp"
+#include "actors/store/entity_store.hpp"
 
 #include <algorithm>
 #include <deque>
