@@ -41,6 +41,7 @@ client_core::client_core(acceptor& owner, engine_session& session)
 
 client_core::~client_core() {
   if (cold_ != nullptr && cold_->self != nullptr) *cold_->self = nullptr;
+  if (cold_ != nullptr && cold_->work != nullptr) cold_->work->close();
 }
 
 // -- the namespaces of this client ----------------------------------------------------------------
@@ -244,13 +245,48 @@ void client_core::handle(socketio::packet& packet) {
   if (socket.ending != socket_ending::none && packet.type != packet_type::disconnect)
     return server().counts(socket.home_lane).late_packets.add();
   switch (packet.type) {
-    case packet_type::event: return dispatch_event(socket, packet);
+    case packet_type::event: return handle_event(socket, packet);
     case packet_type::ack: return dispatch_ack(socket, packet);
     case packet_type::disconnect:
       forget(socket);
       return end_socket(socket, disconnect_reason::client_namespace_disconnect);
     default: return fail(make_error_code(errc::bad_arguments));
   }
+}
+
+// A client that asks for no answer could not learn of a dropped event, except by its disconnect.
+void client_core::handle_event(socket_core& socket, const socketio::packet& packet) {
+  const std::size_t size_bytes = packet.name().size() + argument_bytes(packet.args);
+  if (may_begin_work(size_bytes)) {
+    const work_scope charged(*this, size_bytes);
+    return dispatch_event(socket, packet);
+  }
+  if (!packet.id) return session_.close(disconnect_reason::forced_close);
+  answer_failure(socket.ref(), packet.id, packet.name(),
+                 {"overloaded", std::string(work_budget::refusal_text)});
+}
+
+bool client_core::may_begin_work(std::size_t size_bytes) {
+  const work_budget& budget = *server().work;
+  if (budget.is_roomy(size_bytes)) return true;
+  const bool has_work = cold_ != nullptr && cold_->work != nullptr;
+  if (budget.admits(session_.account(), has_work ? holder_of_work()->bytes() : 0, size_bytes))
+    return true;
+  server().counts(session_.home().index()).overloads.add();
+  if (server().limiter().allows("unfinished work", session_.home().now())) {
+    server().log().warn(
+        "handlers or actors do not keep up: refusing events of the clients with most unfinished "
+        "work address={} bytes={} bytes_max={}",
+        session_.handshake()->address(), budget.bytes(), budget.bytes_max());
+  }
+  return false;
+}
+
+std::shared_ptr<work_holder> client_core::holder_of_work() {
+  auto& holder = cold().work;
+  if (holder == nullptr) holder = std::make_shared<work_holder>(server().work, session_.account());
+  holder->charge_to(session_.account());
+  return holder;
 }
 
 // -- leaving --------------------------------------------------------------------------------------
@@ -336,6 +372,9 @@ void client_core::connect_main() {
 }
 
 void client_core::handle_connect(std::string_view name, args auth) {
+  // Clients reconnect after a close, but not after a CONNECT_ERROR.
+  if (!may_begin_work(auth.items().size())) return session_.close(disconnect_reason::forced_close);
+  const work_scope charged(*this, auth.items().size());
   std::size_t restarts = 0;
   if (auto* existing = find(name)) {
     restarts = existing->pending == nullptr ? 0 : existing->pending->restarts + 1;

@@ -13,7 +13,10 @@
 // named after the session: `<session id>`, or `<namespace>#<session id>`.
 //
 // Runs on: its lane.
-// Limits: namespaces_per_client_max; over it, the answer is CONNECT_ERROR.
+// Limits: namespaces_per_client_max; over it, the answer is CONNECT_ERROR. While the client has too
+// much unfinished work (table/work_budget.hpp), its events are answered with `overloaded`. A
+// CONNECT or an event without an ack then closes the connection. Acks and DISCONNECTs are always
+// handled.
 #pragma once
 
 #include "actors/client/acceptor.hpp"
@@ -49,6 +52,8 @@ class client_core final : public gossamer::client, public socket_owner, public h
   void replace() override;
   /// Closes the connection, because other clients need the memory of its unfinished packet.
   void evict();
+  /// Returns what counts the client's unfinished work, for `work_scope`.
+  [[nodiscard]] std::shared_ptr<work_holder> holder_of_work();
 
  private:
   struct pending_join;
@@ -74,6 +79,10 @@ class client_core final : public gossamer::client, public socket_owner, public h
   void hold_unfinished(std::size_t bytes_before);
   [[nodiscard]] socketio::decoder_options decoder_limits() const;
   void handle(socketio::packet& packet);
+  void handle_event(socket_core& socket, const socketio::packet& packet);
+  /// Returns true if the budget of unfinished work has space for a packet. Logs and counts a
+  /// refusal.
+  [[nodiscard]] bool may_begin_work(std::size_t size_bytes);
   void notify_recovery(void (recovery::*notify)(const socket_core&));
   /// Logs why the client's input is refused, and closes the connection.
   void fail(const error_code& error);

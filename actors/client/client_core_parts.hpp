@@ -59,7 +59,8 @@ inline constexpr std::size_t left_namespaces_max = 16;  // Beyond it, the oldest
 struct client_core::cold_state {
   std::vector<entry> entries;  // The client's namespaces beyond the first.
   std::shared_ptr<client_core*> self;
-  parser_memory_ptr unfinished;  // What a parser keeps between the messages of one packet.
+  parser_memory_ptr unfinished;       // What a parser keeps between the messages of one packet.
+  std::shared_ptr<work_holder> work;  // Null until a packet leaves unfinished work.
   bool is_budget_check_posted = false;
   std::vector<left_namespace> left;
 };

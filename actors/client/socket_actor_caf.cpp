@@ -18,9 +18,7 @@ namespace detail {
 namespace {
 
 std::size_t size_of(const emit_event& event) {
-  std::size_t sum = event.name.size() + event.arguments.view().items().size();
-  for (const auto& attachment : event.arguments.view().attachments()) sum += attachment.size();
-  return sum;
+  return event.name.size() + argument_bytes(event.arguments.view());
 }
 
 std::size_t size_of(const std::vector<std::string>& names) {

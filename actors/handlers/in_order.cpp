@@ -48,12 +48,6 @@ void start_ordered(socket_core& socket, const invocation& call,
   });
 }
 
-std::size_t bytes_of(const args_view& arguments) {
-  std::size_t sum = arguments.items().size();
-  for (const auto& attachment : arguments.attachments()) sum += attachment.size();
-  return sum;
-}
-
 // Starts the waiting events. It loops instead of recursing, because many handlers in a row may
 // finish at once.
 void next_ordered(const socket_ref& socket_handle) {
@@ -66,8 +60,9 @@ void next_ordered(const socket_ref& socket_handle) {
   while (!queue.busy && !queue.waiting.empty() && socket->state == socket_state::connected) {
     const auto event = std::move(queue.waiting.front());
     queue.waiting.pop_front();
-    queue.waiting_bytes -= bytes_of(event.arguments.view());
+    queue.waiting_bytes -= argument_bytes(event.arguments.view());
     const args_view view = event.arguments.view();
+    const work_scope charged(event.work);
     start_ordered(*socket, {socket_handle, event.name, view, event.id}, event.run);
   }
   queue.draining = false;
@@ -84,13 +79,13 @@ void run_in_order(const invocation& call, ordered_events::runner runner) {
   if (extra.ordered == nullptr) extra.ordered = std::make_unique<ordered_events>();
   auto& queue = *extra.ordered;
   if (!queue.busy && queue.waiting.empty()) return start_ordered(*socket, call, runner);
-  const std::size_t size = bytes_of(call.arguments);
+  const std::size_t size = argument_bytes(call.arguments);
   const bool fits = queue.waiting.empty() || queue.waiting_bytes + size <= ordered_bytes_max;
   if (fits && queue.waiting.size() < ordered_events_max) {
     queue.waiting_bytes += size;
     if (socket->session != nullptr) socket->session->note_buffered(size);
-    queue.waiting.push_back(
-        {std::string(call.event), call.arguments.keep(), call.wants_ack, std::move(runner)});
+    queue.waiting.push_back({std::string(call.event), call.arguments.keep(), call.wants_ack,
+                             std::move(runner), current_work()});
     return;
   }
   counts_of(*socket).ordered_overflows.add();

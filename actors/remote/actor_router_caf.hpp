@@ -43,7 +43,7 @@ class actor_router final : public remote_actors,
   void remove(const std::string& name) override { names_.remove(name); }
   [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
                                              signature_source wanted) override;
-  void on_names_change(std::function<void()> listener) override {
+  void on_names_change(std::function<void(const std::string& name)> listener) override {
     names_.add_listener(std::move(listener));
   }
   void add_rooms(const std::shared_ptr<room_actors>& rooms) override;

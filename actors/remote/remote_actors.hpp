@@ -75,9 +75,9 @@ class remote_actors {
   [[nodiscard]] virtual std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
                                                      signature_source wanted) = 0;
 
-  /// Calls `listener`, on any thread, whenever a name may have changed on any node. The listener
-  /// must not call this object.
-  virtual void on_names_change(std::function<void()> listener) = 0;
+  /// Calls `listener`, on any thread, whenever a name may have changed on any node. An empty name
+  /// stands for all names. The listener must not call this object.
+  virtual void on_names_change(std::function<void(const std::string& name)> listener) = 0;
 
   /// Connects the actors in the rooms of a server with those of the other nodes.
   virtual void add_rooms(const std::shared_ptr<room_actors>& rooms) = 0;

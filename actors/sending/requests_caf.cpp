@@ -3,6 +3,7 @@
 #include "actors/sending/requests_caf.hpp"
 
 #include "actors/handlers/user_call.hpp"
+#include "actors/sending/charged_message_caf.hpp"
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/waiting.hpp"
@@ -39,10 +40,21 @@ actor_answer answer_in(caf::mailbox_element& message) {
   return failed_answer(std::move(content.get_mutable_as<caf::error>(0)));
 }
 
+/// The handler of a request, and the charge of the packet on whose behalf the request is sent.
+struct open_request {
+  answer_handler done;
+  shared_work work;
+
+  void finish(actor_answer answer) {
+    const work_scope charged(std::move(work));
+    std::exchange(done, nullptr)(std::move(answer));
+  }
+};
+
 }  // namespace
 
 error_code socket_requests::send(const caf::strong_actor_ptr& target, caf::message message,
-                                 milliseconds timeout, answer_handler done) {
+                                 milliseconds timeout, shared_work work, answer_handler done) {
   auto& self = dynamic_cast<lean_actor&>(socket_);
   auto& home = socket_.home();
   const auto id = self.new_request_id(caf::message_priority::normal);
@@ -51,7 +63,9 @@ error_code socket_requests::send(const caf::strong_actor_ptr& target, caf::messa
   if (!added) return added.error();
   rearm();
   socket_.share_handle();
-  target->enqueue(caf::strong_actor_ptr(self.ctrl()), id, std::move(message), &unit(home));
+  target->enqueue(
+      charged_message<shared_work>::make(self.ctrl(), id, std::move(message), std::move(work)),
+      &unit(home));
   return {};
 }
 
@@ -92,17 +106,17 @@ void take_answer(const socket_core& socket, caf::mailbox_element& answer) {
 
 namespace {
 
-// Sends a request on the socket's lane. Returns an error that is known at once; otherwise `done` is
-// called later.
+// Sends a request on the socket's lane. Returns an error that is known at once; otherwise the
+// request finishes later.
 error_code try_ask(const socket_ref& socket_handle, caf::strong_actor_ptr target,
                    caf::message message, milliseconds timeout,
-                   const std::shared_ptr<answer_handler>& done) {
+                   const std::shared_ptr<open_request>& request) {
   const nsp_use pinned_nsp(socket_handle);
   if (!pinned_nsp) return errc::disconnected;
   auto& home = socket_handle.nsp->server().lanes().at(socket_handle.home);
   const std::size_t cost = delivery_cost + text_bytes_of(message.content());
   const auto action = [socket_handle, target = std::move(target), message = std::move(message),
-                       timeout, done]() -> error_code {
+                       timeout, request]() -> error_code {
     auto* socket = socket_handle.nsp->server().find(socket_handle);
     const bool is_open = socket != nullptr && (socket->state == socket_state::connecting ||
                                                socket->state == socket_state::connected);
@@ -111,13 +125,14 @@ error_code try_ask(const socket_ref& socket_handle, caf::strong_actor_ptr target
     auto& requests = socket->extra().requests;
     if (requests == nullptr) requests = std::make_unique<socket_requests>(*socket);
     return static_cast<socket_requests&>(*requests).send(
-        target, message, timeout, [done](actor_answer answer) { (*done)(std::move(answer)); });
+        target, message, timeout, request->work,
+        [request](actor_answer answer) { request->finish(std::move(answer)); });
   };
   if (acting_lane() == &home) return action();
   return server_core::to_error(home.post(
-      [&home, action, done] {
+      [&home, action, request] {
         const callback_scope scope(home);
-        if (const auto error = action()) std::exchange(*done, nullptr)(failed_answer(error));
+        if (const auto error = action()) request->finish(failed_answer(error));
       },
       cost, post_kind::data));
 }
@@ -126,8 +141,8 @@ error_code try_ask(const socket_ref& socket_handle, caf::strong_actor_ptr target
 class server_request final : public lean_actor, private timer {
  public:
   server_request(caf::actor_config& config, const nsp_ref& nsp,
-                 std::shared_ptr<answer_handler> done)
-      : lean_actor(config), nsp_(nsp), done_(std::move(done)) {
+                 std::shared_ptr<open_request> request)
+      : lean_actor(config), nsp_(nsp), request_(std::move(request)) {
     ++open_count;
   }
 
@@ -139,7 +154,9 @@ class server_request final : public lean_actor, private timer {
   void ask(const caf::strong_actor_ptr& target, caf::message message, milliseconds timeout) {
     id_ = new_request_id(caf::message_priority::normal);
     home().arm(*this, deadline_after(home().now(), timeout));
-    target->enqueue(caf::strong_actor_ptr(ctrl()), id_, std::move(message), &unit(home()));
+    target->enqueue(
+        charged_message<shared_work>::make(ctrl(), id_, std::move(message), request_->work),
+        &unit(home()));
   }
 
  private:
@@ -151,7 +168,7 @@ class server_request final : public lean_actor, private timer {
   // The server stops. The handler is dropped without a call, because it could send another request
   // and keep the actor system from ending.
   void on_exit_message(caf::error) override {
-    const auto dropped = std::exchange(*done_, nullptr);
+    const auto dropped = std::exchange(request_->done, nullptr);
     finish({});
   }
   void on_exit() override { --open_count; }
@@ -160,21 +177,21 @@ class server_request final : public lean_actor, private timer {
     timer::cancel();
     const callback_scope scope(home());
     const handler_scope watchdog_label(home(), "request");
-    const auto done = std::exchange(*done_, nullptr);
+    open_request request = std::exchange(*request_, {});
     // The lanes of a program's own actor system outlive the server. The handler must not run then,
     // because the objects that it uses may be gone.
     const bool server_lives = static_cast<bool>(nsp_use(nsp_));
-    if (done && server_lives) done(std::move(answer));
+    if (request.done && server_lives) request.finish(std::move(answer));
     if (!terminated()) terminate(caf::exit_reason::normal);
   }
 
   const nsp_ref nsp_;
-  const std::shared_ptr<answer_handler> done_;
+  const std::shared_ptr<open_request> request_;
   caf::message_id id_;
 };
 
 error_code try_ask(const nsp_ref& nsp, caf::strong_actor_ptr target, caf::message message,
-                   milliseconds timeout, const std::shared_ptr<answer_handler>& done) {
+                   milliseconds timeout, const std::shared_ptr<open_request>& request) {
   const nsp_use pinned_nsp(nsp);
   if (!pinned_nsp) return errc::server_stopped;
   if (target == nullptr) return errc::request_failed;
@@ -183,8 +200,8 @@ error_code try_ask(const nsp_ref& nsp, caf::strong_actor_ptr target, caf::messag
   lane& home = acting != nullptr ? *acting : nsp.core->server().lanes().at(lane_index{});
   const std::size_t cost = delivery_cost + text_bytes_of(message.content());
   const auto action = [&home, nsp, target = std::move(target), message = std::move(message),
-                       timeout, done] {
-    const auto request_actor = spawn_on<server_request>(home, nsp, done);
+                       timeout, request] {
+    const auto request_actor = spawn_on<server_request>(home, nsp, request);
     static_cast<server_request&>(*caf::actor_cast<caf::abstract_actor*>(request_actor))
         .ask(target, message, timeout);
   };
@@ -209,13 +226,13 @@ void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::messa
   if (message.empty()) return done(failed_answer(make_error_code(errc::bad_arguments)));
   // `done` is shared with the delivery, so that it still gets the error if the delivery is refused
   // or finds no socket.
-  const auto shared_done = std::make_shared<answer_handler>(std::move(done));
+  const auto request = std::make_shared<open_request>(std::move(done), current_work());
   const auto error = std::visit(
       [&](const auto& handle) {
-        return try_ask(handle, std::move(target), std::move(message), timeout, shared_done);
+        return try_ask(handle, std::move(target), std::move(message), timeout, request);
       },
       origin);
-  if (error) std::exchange(*shared_done, nullptr)(failed_answer(error));
+  if (error) request->finish(failed_answer(error));
 }
 
 }  // namespace detail

@@ -18,8 +18,9 @@ class socket_requests final : public pending_requests, private timer {
  public:
   explicit socket_requests(socket_core& socket) : socket_(socket) {}
 
+  /// The message holds `work` until the target has handled it.
   [[nodiscard]] error_code send(const caf::strong_actor_ptr& target, caf::message message,
-                                milliseconds timeout, answer_handler done);
+                                milliseconds timeout, shared_work work, answer_handler done);
   void on_answer(caf::mailbox_element& answer);
   void end_all() override;
 

@@ -6,7 +6,8 @@
 //     broadcast ── delivery ──> the home lane: sockets of that lane, then hand_to_actors
 //     group send ── always a delivery, even on a lane ──> broadcast
 //
-// Limits: the queue of a room's home lane. CAF does not bound the mailboxes of ordinary actors.
+// Limits: the queue of a room's home lane. An actor misses events while those in its mailbox take
+// half of `work_bytes_max`; that is logged and counted.
 #pragma once
 
 #include "actors/rooms/room.hpp"

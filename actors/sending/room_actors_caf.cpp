@@ -1,6 +1,7 @@
 // Keeps the list of each room's actors on the room's home lane, and sends them the room's events.
 #include "actors/sending/room_actors_caf.hpp"
 
+#include "actors/sending/charged_message_caf.hpp"
 #include "gossamer/actors.hpp"
 #include "runtime/lanes/actors_caf.hpp"
 
@@ -21,11 +22,18 @@ constexpr std::size_t watch_type = 0x676f7373;
 
 class actor_list final : public rooms::subscriber_list {
  public:
-  explicit actor_list(rooms::room_ptr parent_room) : room(std::move(parent_room)) {}
+  struct member {
+    caf::strong_actor_ptr actor;
+    std::shared_ptr<work_holder> unread;  // It counts this room's events in the actor's mailbox.
+  };
+
+  actor_list(server_core& room_server, rooms::room_ptr parent_room)
+      : server(room_server), room(std::move(parent_room)) {}
   [[nodiscard]] bool has(const void* actor) const override { return members.contains(actor); }
 
+  server_core& server;         // Only broadcasts may use it, because the list may outlive it.
   const rooms::room_ptr room;  // Keeps the room alive while it has subscribers.
-  std::unordered_map<const void*, caf::strong_actor_ptr> members;
+  std::unordered_map<const void*, member> members;
 };
 
 // Removes an actor from a room when the actor ends. It is attached while the actor is in that room.
@@ -52,6 +60,15 @@ class death_watch final : public caf::attachable {
 
 void unwatch(const caf::strong_actor_ptr& actor, const rooms::room& room) {
   (void)actor->get()->detach(caf::attachable::token(watch_type, &room));
+}
+
+void report_full_mailbox(const actor_list& list, std::string_view nsp, caf::actor_id actor) {
+  list.server.counts(list.room->home()).actor_overflows.add();
+  if (!list.server.limiter().allows("mailbox", list.server.lanes().now())) return;
+  list.server.log().error(
+      "an actor does not keep up with its rooms, and misses events nsp={} room={} actor={} "
+      "bytes_max={}",
+      nsp, list.room->name(), actor, list.server.actor_mail->bytes_max() / 2);
 }
 
 }  // namespace
@@ -105,17 +122,20 @@ void room_actors::ended(const nsp_ref& nsp, const std::string& room, const void*
 }
 
 void room_actors::add(pending_join& pending) {
+  std::unique_ptr<actor_list> new_list;
+  std::shared_ptr<work_holder> unread;
   {
     const std::shared_lock lock(mutex_);
     if (server_ == nullptr) return;
     server_->lanes().at(pending.room->home()).check();
+    new_list = std::make_unique<actor_list>(*server_, pending.room);
+    unread = std::make_shared<work_holder>(server_->actor_mail, account_id{pending.joiner->id()});
   }
   const void* key = pending.joiner.get();
   if (pending.room->subscribers() != nullptr && pending.room->subscribers()->has(key)) return;
-  auto new_list = std::make_unique<actor_list>(pending.room);
   pending.room->change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
     if (subscribers == nullptr) subscribers = std::move(new_list);
-    static_cast<actor_list&>(*subscribers).members.emplace(key, pending.joiner);
+    static_cast<actor_list&>(*subscribers).members[key] = {pending.joiner, std::move(unread)};
   });
   pending.joined = true;
   // If the actor has already ended, this calls `actor_exited` at once.
@@ -131,7 +151,8 @@ void room_actors::remove(rooms::room& room, const void* actor) {
     auto& list = static_cast<actor_list&>(*subscribers);
     const auto found = list.members.find(actor);
     if (found == list.members.end()) return;
-    removed = std::move(found->second);
+    removed = std::move(found->second.actor);
+    found->second.unread->close();
     list.members.erase(found);
     if (list.members.empty()) emptied = std::move(subscribers);
   });
@@ -146,10 +167,10 @@ void room_actors::remove_all(rooms::room& room) {
     removed = std::move(subscribers);
   });
   if (removed == nullptr) return;
-  for (const auto& [key, actor] : static_cast<actor_list&>(*removed).members) {
+  for (const auto& [key, member] : static_cast<actor_list&>(*removed).members) {
     room.withdraw(room.home());
-    unwatch(actor, room);
-    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+    unwatch(member.actor, room);
+    caf::anon_send_exit(member.actor, caf::exit_reason::user_shutdown);
   }
 }
 
@@ -185,8 +206,8 @@ bool room_actors::deliver(const room_address& room, caf::strong_actor_ptr sender
   const auto hand_over = [target = std::move(target), sender = std::move(sender),
                           content = std::move(content), token = std::move(token)] {
     if (target->subscribers() == nullptr) return;
-    for (const auto& [key, actor] : static_cast<const actor_list&>(*target->subscribers()).members)
-      actor->enqueue(sender, caf::make_message_id(), content, nullptr);
+    for (const auto& [key, member] : static_cast<const actor_list&>(*target->subscribers()).members)
+      member.actor->enqueue(sender, caf::make_message_id(), content, nullptr);
   };
   return home.post(hand_over, delivery_cost + size_bytes, post_kind::data) != post_result::full;
 }
@@ -198,8 +219,8 @@ std::vector<caf::strong_actor_ptr> room_actors::members_of(const room_address& r
   const auto target = pinned_nsp ? nsp.core->rooms().find(room.name) : rooms::room_ptr();
   if (!target) return members;
   target->read_subscribers([&](const rooms::subscriber_list& subscribers) {
-    for (const auto& [key, actor] : static_cast<const actor_list&>(subscribers).members)
-      members.push_back(actor);
+    for (const auto& [key, member] : static_cast<const actor_list&>(subscribers).members)
+      members.push_back(member.actor);
   });
   return members;
 }
@@ -252,11 +273,21 @@ void hand_to_actors(const rooms::room& target, const room_notification& notifica
   const auto event =
       caf::make_message(room_event{notification.nsp, std::string(target.name()), notification.name,
                                    notification.arguments, notification.sender_id});
-  for (const auto& [key, actor] : list.members) {
+  constexpr std::size_t message_bytes = 384;  // The size of a room_event and its mailbox element.
+  const std::size_t size_bytes =
+      message_bytes + notification.name.size() + argument_bytes(notification.arguments.view());
+  for (const auto& [key, member] : list.members) {
     if (key == sender) continue;
     bool is_excluded = false;
     for (const auto& room : except) is_excluded = is_excluded || room->has_subscriber(key);
-    if (!is_excluded) actor->get()->enqueue(nullptr, caf::make_message_id(), event, nullptr);
+    if (is_excluded) continue;
+    if (list.server.actor_mail->has_half(account_id{member.actor->id()})) {
+      report_full_mailbox(list, notification.nsp, member.actor->id());
+      continue;
+    }
+    member.actor->enqueue(charged_message<work_charge>::make(nullptr, caf::make_message_id(), event,
+                                                             member.unread, size_bytes),
+                          nullptr);
   }
 }
 

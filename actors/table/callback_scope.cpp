@@ -2,6 +2,7 @@
 // holds.
 #include "actors/table/callback_scope.hpp"
 
+#include "actors/table/work_budget.hpp"
 #include "gossamer/waiting.hpp"
 #include "runtime/lanes/lane.hpp"
 
@@ -51,7 +52,9 @@ turn_taking* turn_scope::current() noexcept {
 }
 
 resumption::resumption()
-    : lane_(acting == nullptr ? nullptr : acting->shared_from_this()), turns_(current_turn) {}
+    : lane_(acting == nullptr ? nullptr : acting->shared_from_this()),
+      turns_(current_turn),
+      work_(current_work()) {}
 
 // Continues on the lane, and with the handler lock, that the constructor has seen.
 void resumption::run(std::function<void()> proceed) const {
@@ -63,11 +66,13 @@ void resumption::run(std::function<void()> proceed) const {
       ~nesting() { --nested_resumptions; }
     } const deeper;
     const turn_scope turn(turns_);
+    const work_scope charged(work_);
     return proceed();
   }
-  (void)home->post([home, turns = turns_, proceed = std::move(proceed)] {
+  (void)home->post([home, turns = turns_, work = work_, proceed = std::move(proceed)] {
     const callback_scope scope(*home);
     const turn_scope turn(turns);
+    const work_scope charged(work);
     proceed();
   });
 }

@@ -24,6 +24,8 @@ struct alignas(64) lane_counts {
   lane_counter late_packets;       // Packets for a socket that the server had disconnected.
   lane_counter unfinished_bytes;   // Bytes held now for packets that lack attachments.
   lane_counter unfinished_closed;  // Clients closed because `unfinished_bytes` was too high.
+  lane_counter overloads;          // Packets refused for their client's unfinished work.
+  lane_counter actor_overflows;    // Events not given to a room's actor, whose mailbox is full.
   lane_counter sockets_admitted;
   lane_counter sockets_refused;  // Joins that were answered with CONNECT_ERROR.
   lane_counter acks_expected, acks_answered, acks_expired, acks_abandoned;

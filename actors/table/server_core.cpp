@@ -25,7 +25,9 @@ socketio_options with_implied_options(socketio_options options) {
 }  // namespace
 
 server_core::server_core(lane_group& lanes, socketio_options options, logger log)
-    : lanes_(lanes),
+    : work(std::make_shared<work_budget>(options.work_bytes_max)),
+      actor_mail(std::make_shared<work_budget>(options.work_bytes_max)),
+      lanes_(lanes),
       lane_count_(lanes.size()),
       options_(with_implied_options(std::move(options))),
       log_(std::move(log)),

@@ -16,6 +16,7 @@
 #include "actors/table/removal_log.hpp"
 #include "actors/table/room_writer.hpp"
 #include "actors/table/socket_tracer.hpp"
+#include "actors/table/work_budget.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/parser.hpp"
@@ -48,6 +49,8 @@ struct socketio_options {
   std::size_t attachments_max = limits::attachments_max;
   /// The limit for all packets whose attachments are still missing. Each lane has an equal share.
   std::size_t unfinished_bytes_max = std::size_t{256} << 20U;
+  /// The limit for the unfinished work of all clients.
+  std::size_t work_bytes_max = limits::buffers_hard_bytes / 2;
   /// True if the id of each socket names its lane. Ids made by the application do not.
   bool ids_name_lanes = true;
   /// Null for the default parser, whose code is called directly.
@@ -177,6 +180,10 @@ class server_core {
   /// no command can then be late.
   [[nodiscard]] removal_log* removals() { return nodes == nullptr ? nullptr : &removals_; }
 
+  /// Counts the unfinished work of clients.
+  const std::shared_ptr<work_budget> work;
+  /// Counts the events that wait in the mailboxes of rooms' actors. Each actor is an account.
+  const std::shared_ptr<work_budget> actor_mail;
   /// The tracer is null unless an operator watches. It outlives the sockets.
   std::atomic<socket_tracer*> tracer{nullptr};
 

@@ -17,6 +17,7 @@
 #include "actors/socketio/ack_table.hpp"
 #include "actors/table/removal_log.hpp"
 #include "gossamer/detail/operations.hpp"
+#include "gossamer/detail/shared_work.hpp"
 #include "gossamer/engine_session.hpp"
 #include "runtime/lanes/lane.hpp"
 
@@ -75,6 +76,7 @@ struct ordered_events {
     args arguments;
     std::optional<socketio::ack_id> id;
     runner run;
+    shared_work work;
   };
   bool busy = false;      // The handler of an event has not finished yet.
   bool draining = false;  // The loop that starts the waiting events is running.

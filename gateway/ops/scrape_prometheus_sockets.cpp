@@ -22,6 +22,8 @@ struct socket_sums {
       ordered_abandoned += lane.ordered_abandoned.get();
       unfinished += lane.unfinished_bytes.get();
       unfinished_closed += lane.unfinished_closed.get();
+      overloads += lane.overloads.get();
+      actor_overflows += lane.actor_overflows.get();
       late += lane.late_packets.get();
       sockets_admitted += lane.sockets_admitted.get();
       sockets_refused += lane.sockets_refused.get();
@@ -47,6 +49,7 @@ struct socket_sums {
   std::uint64_t ordered = 0, sockets_admitted = 0, sockets_refused = 0, lane_full = 0,
                 lane_full_volatile = 0;
   std::uint64_t unfinished = 0, unfinished_closed = 0, late = 0, ordered_abandoned = 0;
+  std::uint64_t overloads = 0, actor_overflows = 0;
   std::uint64_t expected = 0, answered = 0, expired = 0, abandoned = 0;
   std::array<std::uint64_t, detail::disconnect_reasons> disconnects{};
 };
@@ -67,6 +70,8 @@ void collect_traffic(scrape& output, const socket_sums& sums) {
       .add(number(sums.ordered), {{"reason", "too_many_in_order"}})
       .add(number(sums.ordered_abandoned), {{"reason", "disconnected_in_order"}})
       .add(number(sums.unfinished_closed), {{"reason", "unfinished"}})
+      .add(number(sums.overloads), {{"reason", "overloaded"}})
+      .add(number(sums.actor_overflows), {{"reason", "mailbox_full"}})
       .add(number(sums.late), {{"reason", "left_namespace"}});
   output.gauge("gossamer_unfinished_bytes",
                "Bytes of packets whose attachments have not all arrived.", number(sums.unfinished));

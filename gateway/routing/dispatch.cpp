@@ -4,6 +4,7 @@
 #include "gateway/routing/dispatch.hpp"
 
 #include "actors/table/callback_scope.hpp"
+#include "actors/table/work_budget.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/percent.hpp"
 #include "gateway/http/static_files.hpp"
@@ -144,7 +145,26 @@ void dispatch::adopt(std::shared_ptr<exchange> incoming) {
 
 void dispatch::on_body(std::shared_ptr<exchange> incoming) {
   adopt(std::move(incoming));
-  proceed(std::make_shared<routed_state>(shared_from_this()), 0);
+  auto state = std::make_shared<routed_state>(shared_from_this());
+  if (budget_ == nullptr) return proceed(std::move(state), 0);
+  const detail::work_budget& budget = **budget_;
+  const std::size_t size_bytes = head_->body.size() + head_->headers.text().size();
+  if (!budget.is_roomy(size_bytes) &&
+      !budget.admits(address_account(head_->peer.bytes()), 0, size_bytes)) {
+    return state->deliver(
+        default_answer(error(503, "overloaded", std::string(detail::work_budget::refusal_text))));
+  }
+  const detail::work_scope charged(*this, size_bytes);
+  proceed(state, 0);
+}
+
+// A step may go on after the answer, when the connection sends its next request. So no byte is
+// free.
+std::shared_ptr<detail::work_holder> dispatch::holder_of_work() const {
+  auto holder =
+      std::make_shared<detail::work_holder>(*budget_, address_account(head_->peer.bytes()));
+  holder->close();
+  return holder;
 }
 
 void dispatch::run_in_memory(request incoming, std::function<void(response)> done) {

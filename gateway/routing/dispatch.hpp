@@ -27,7 +27,11 @@
 
 namespace gossamer {
 class lane;
-}
+namespace detail {
+class work_budget;
+class work_holder;
+}  // namespace detail
+}  // namespace gossamer
 
 namespace gossamer::http {
 namespace routing {
@@ -50,6 +54,12 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
   [[nodiscard]] bool answers_half_closed() const override {
     return handed_to_ == nullptr || handed_to_->answers_half_closed();
   }
+
+  /// Makes the request count as unfinished work of its address while a step waits. If the budget
+  /// has no space, the request gets 503. `budget` must live until `on_body` has returned.
+  void charge_to(const std::shared_ptr<detail::work_budget>& budget) { budget_ = &budget; }
+  /// Returns what counts the request, for `work_scope`.
+  [[nodiscard]] std::shared_ptr<detail::work_holder> holder_of_work() const;
 
   void adopt(std::shared_ptr<exchange> incoming);
   /// Runs a request that has no connection, for gossamer::testing.
@@ -104,6 +114,7 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
   std::shared_ptr<lane> home_;  // Shared, because a stored responder may outlive the lanes.
   std::shared_ptr<exchange> exchange_;
   const request* head_ = nullptr;
+  const std::shared_ptr<detail::work_budget>* budget_ = nullptr;
   request_handler* handed_to_ = nullptr;  // A mounted handler that answers by itself.
   std::unique_ptr<request> own_head_;     // The request, if this object has no exchange to hold it.
   bool in_scope_ = false;                 // A call of `on_lane` is running.

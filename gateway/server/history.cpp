@@ -5,6 +5,7 @@
 #include "actors/history/history_driver.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "runtime/base/room_pattern.hpp"
+#include "runtime/lanes/cgroup.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -48,6 +49,7 @@ history::history(server& io, history_options options) {
   for (const history_rule& rule : options.rules) options.rooms.push_back(rule.rooms);
   if (const char* const problem = fault_of_history(options, io.has_store()))
     throw std::invalid_argument(std::string("gossamer: history: ") + problem);
+  options.bytes_max = fitted_to_memory(options.bytes_max, history_options().bytes_max, 4);
   const detail::nsp_ref nsp = io.of(options.nsp).ref();
   driver_ = io.parts_->registry.add_history(nsp, std::move(options), *io.parts_->metrics);
 }

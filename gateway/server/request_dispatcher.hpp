@@ -18,7 +18,8 @@ namespace gossamer::detail {
 /// Runs on: the connection's lane, so several lanes at once.
 class request_dispatcher final : public http::route_table {
  public:
-  explicit request_dispatcher(http::router& router) : router_(router) {}
+  request_dispatcher(http::router& router, std::shared_ptr<work_budget> work)
+      : router_(router), work_(std::move(work)) {}
 
   /// Mounts an Engine.IO server and its client files, which may be null. Call it before the server
   /// listens.
@@ -36,7 +37,9 @@ class request_dispatcher final : public http::route_table {
       return {mount.engine, mount.engine->options().max_http_buffer_size};
     }
     auto choice = router_.choose(head);
-    if (dynamic_cast<http::routing::dispatch*>(choice.handler.get()) == nullptr) {
+    if (auto* const routed = dynamic_cast<http::routing::dispatch*>(choice.handler.get())) {
+      routed->charge_to(work_);
+    } else {
       choice.handler = std::make_shared<as_callback>(std::move(choice.handler));
     }
     return choice;
@@ -67,6 +70,7 @@ class request_dispatcher final : public http::route_table {
     std::shared_ptr<http::static_files> files;
   };
   http::router& router_;
+  const std::shared_ptr<work_budget> work_;
   std::vector<mounted_engine> mounted_;
 };
 

@@ -62,17 +62,30 @@ void set_buffer_limits(const options& settings, http::server_options& http_optio
   http_options.buffers_hard_bytes = settings.buffer_bytes_max;
   http_options.buffers_soft_bytes = settings.buffer_bytes_max / 2;
   if (settings.buffer_bytes_max != 0) return;
-  const auto physical =
-      static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
-  const std::size_t memory =
-      std::min<std::size_t>(physical, read_cgroup_limits().memory_bytes.value_or(physical));
   // The default leaves room for what the other options allow a single client.
   const std::size_t client_bytes_max =
-      std::max(settings.send_cap_bytes, settings.max_http_buffer_size);
-  http_options.buffers_hard_bytes =
-      std::max(std::min(memory / 4, limits::buffers_hard_bytes), 2 * client_bytes_max);
+      std::max(fitted_to_memory(settings.send_cap_bytes, limits::send_cap_bytes, 8),
+               settings.max_http_buffer_size);
+  http_options.buffers_hard_bytes = std::max(
+      std::min(usable_memory_bytes() / 4, limits::buffers_hard_bytes), 2 * client_bytes_max);
   http_options.buffers_soft_bytes = std::max(
       std::min(http_options.buffers_hard_bytes / 2, limits::buffers_soft_bytes), client_bytes_max);
+}
+
+// docs/reference/fairness.md lists which part of the memory each bound gets.
+void set_memory_limits(const options& settings, part_options& parts) {
+  constexpr std::size_t work_bytes_min = 16U << 20U;
+  set_buffer_limits(settings, parts.http);
+  detail::socketio_options& sockets = parts.sockets;
+  sockets.work_bytes_max = std::max(
+      {parts.http.buffers_hard_bytes / 2, 4 * settings.max_http_buffer_size, work_bytes_min});
+  parts.lanes.lane_inbox_bytes_max =
+      fitted_to_memory(settings.lane_inbox_bytes_max, limits::lane_inbox_bytes_max, 8);
+  sockets.unfinished_bytes_max = std::min(sockets.unfinished_bytes_max, usable_memory_bytes() / 4);
+  if (auto& recovery = sockets.connection_state_recovery) {
+    recovery->bytes_max =
+        fitted_to_memory(recovery->bytes_max, connection_state_recovery_options().bytes_max, 16);
+  }
 }
 
 redis::bridge_settings redis_settings_of(const options& settings) {
@@ -110,7 +123,7 @@ void refuse_on_lane(const char* call, const char* advice) {
 // converted here.
 part_options::part_options(const options& settings) {
   copy_shared_options(settings, *this);
-  set_buffer_limits(settings, http);
+  set_memory_limits(settings, *this);
   http.proxies = gossamer::http::trusted_proxies(settings.trusted_proxies);
   if (settings.connections_per_address_max != 0 || settings.handshakes_per_second_max != 0) {
     engine.addresses = http.addresses =
@@ -147,7 +160,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
           },
           detail::make_remote_actors(runtime->system(), runtime->lanes()))),
       core(runtime->lanes(), settings_of_parts.sockets, settings.log),
-      dispatcher(routes),
+      dispatcher(routes, core.table().work),
       http_server(std::in_place, runtime->lanes(), dispatcher, settings_of_parts.http),
       ops_http(std::in_place, runtime->lanes(), ops_routes,
                http::server_options{.connections_max = 64,
@@ -278,7 +291,8 @@ void server::parts::enter_cluster() {
   forwarder = std::make_shared<forwarding::session_forwarder>(
       runtime->lanes(), cluster->sessions(),
       forwarding::forward_limits{settings.cluster.forward_requests_max,
-                                 settings.cluster.forward_bytes_max},
+                                 fitted_to_memory(settings.cluster.forward_bytes_max,
+                                                  cluster_options().forward_bytes_max, 8)},
       [calls = delayed, &lanes = runtime->lanes()](milliseconds delay,
                                                    std::function<void()> action) {
         (void)calls->add(lanes, delay, std::move(action));

@@ -1,12 +1,15 @@
 // Finds the process's CPU and memory limits in /proc and the cgroup file systems, so that the
-// default number of threads fits a container.
+// default number of threads and the default bounds fit a container.
 #include "runtime/lanes/cgroup.hpp"
 
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <sstream>
+#include <sys/resource.h>
+#include <unistd.h>
 #include <vector>
 
 namespace gossamer {
@@ -92,6 +95,27 @@ cgroup_limits read_cgroup_limits(const std::string& pid, const std::string& root
     }
   }
   return limits;
+}
+
+// The two resource limits count address space, which includes the threads' whole stacks and what
+// the allocator keeps for each thread. The other half is for those.
+std::size_t usable_memory_bytes() {
+  auto bytes = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  bytes = std::min(bytes, read_cgroup_limits().memory_bytes.value_or(bytes));
+  if (const char* const share_count = ::secure_getenv("GOSSAMER_INTERNAL_MEMORY_SHARES"))
+    bytes /= std::max(std::strtoull(share_count, nullptr, 10), 1ULL);
+  for (const auto resource : {RLIMIT_DATA, RLIMIT_AS}) {
+    if (rlimit limit{}; ::getrlimit(resource, &limit) == 0)
+      bytes = std::min<std::uint64_t>(bytes, limit.rlim_cur / 2);
+  }
+  return bytes;
+}
+
+std::size_t fitted_to_memory(std::size_t bound_bytes, std::size_t default_bytes,
+                             std::size_t part_count) {
+  constexpr std::size_t bytes_min = 8U << 20U;
+  if (bound_bytes != default_bytes) return bound_bytes;
+  return std::min(bound_bytes, std::max(usable_memory_bytes() / part_count, bytes_min));
 }
 
 }  // namespace gossamer

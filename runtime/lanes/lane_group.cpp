@@ -40,9 +40,9 @@ std::vector<int> usable_cpus() {
 std::size_t lane_count(const lane_options& options) {
   // A polled group has a single clients' lane, so that one fd signals all its work.
   if (options.drive == lane_drive::polled) return 1;
-  const std::size_t count =
-      options.lanes != 0 ? options.lanes : read_cgroup_limits().lanes_for(usable_cpus().size());
-  return std::min(count, lane_count_max);
+  if (options.lanes != 0) return std::min(options.lanes, lane_count_max);
+  const cgroup_limits usable{read_cgroup_limits().cpus, usable_memory_bytes()};
+  return std::min(usable.lanes_for(usable_cpus().size()), lane_count_max);
 }
 
 /// Binds the calling thread to a CPU. Returns the error number, or 0.

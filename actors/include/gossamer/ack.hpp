@@ -3,10 +3,12 @@
 #pragma once
 
 #include "gossamer/detail/operations.hpp"
+#include "gossamer/detail/shared_work.hpp"
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -15,7 +17,8 @@ namespace gossamer {
 
 /// Sends the answer to one event. It is a cheap value for any thread. Only the first call sends.
 /// Calls do nothing after a disconnect, after the end of the server, or if the client wants no
-/// answer.
+/// answer. While a handler's ack is kept without an answer, its event counts against the client's
+/// budget.
 class ack {
  public:
   ack() = default;
@@ -39,15 +42,28 @@ class ack {
   void fail(const error_code& error) const { fail(failure(error)); }
 
  private:
+  /// Called once, when the handler has returned, with a copy of its ack.
+  friend void charge_if_kept(const ack& reply) {
+    if (reply.state_.use_count() < 2 || reply.state_->flags != 0) return;
+    reply.state_->work = detail::current_work();
+    if (reply.state_->flags.fetch_or(charged) != 0) reply.state_->work = nullptr;
+  }
+  enum : std::uint8_t { used = 1, charged = 2 };
   struct state {
     state(const detail::socket_ref& socket_handle, socketio::ack_id event_id)
         : target(socket_handle), id(event_id) {}
     detail::socket_ref target;
     socketio::ack_id id;
-    std::atomic<bool> is_used{false};
+    std::atomic<std::uint8_t> flags{0};
+    detail::shared_work work;  // The thread that sets the second flag releases it.
   };
   /// Marks the ack as used. Returns true if the client waits for an answer and has got none yet.
-  [[nodiscard]] bool first_use() const { return wanted() && !state_->is_used.exchange(true); }
+  [[nodiscard]] bool first_use() const {
+    if (!wanted()) return false;
+    const std::uint8_t flags = state_->flags.fetch_or(used);
+    if (flags == charged) state_->work = nullptr;
+    return (flags & used) == 0;
+  }
   std::shared_ptr<state> state_;
 };
 

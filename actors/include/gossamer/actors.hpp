@@ -23,7 +23,7 @@
 // fetch_sockets and gives no acks. It stays a member until it leaves or ends, because the room
 // holds a handle to it. When the server stops, members get an exit message (user_shutdown). What an
 // actor does to a room passes through the lanes' queues: it takes effect later, in the order of the
-// calls.
+// calls. A member that falls too far behind misses events; see docs/reference/fairness.md.
 //
 // A handler asks an actor on behalf of its socket, see `request`:
 //
@@ -250,7 +250,8 @@ struct answer_parameter<R (C::*)()> : answer_parameter<R (C::*)() const> {};
 ///   - the other errors of errc, if the actor is on another node, supervised, or asked by its name.
 /// Limits: a socket may have 65,536 open requests and acks. A process may have 262,144 requests
 /// without a socket; further requests get `errc::lane_full`. Requests without a socket are dropped
-/// when the server stops.
+/// when the server stops. The event whose handler sends a request counts against its client's
+/// budget until the request has completed and the actor has handled it.
 class [[nodiscard]] actor_request {
  public:
   actor_request(const detail::requester& origin, caf::strong_actor_ptr target, caf::message message,

@@ -14,10 +14,13 @@
 // and a task runs to its end.
 //
 // Limits: 1024 events may wait for in_order handlers; a client that sends more is disconnected.
+// An event counts against its client's budget while its task waits or its ack is kept; see
+// docs/reference/fairness.md.
 #pragma once
 
 #include "gossamer/ack.hpp"
 #include "gossamer/detail/operations.hpp"
+#include "gossamer/detail/shared_work.hpp"
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/socket.hpp"
@@ -55,7 +58,8 @@ class parameter_source {
     if constexpr (std::is_same_v<T, socket>) {
       return socket(call_.sender);
     } else if constexpr (is_ack<T>) {
-      return call_.wants_ack ? T(ack(call_.sender, *call_.wants_ack)) : T();
+      if (call_.wants_ack) reply_ = ack(call_.sender, *call_.wants_ack);
+      return T(reply_);
     } else if constexpr (std::is_same_v<T, args>) {
       return call_.arguments.from(index_).keep();
     } else {
@@ -63,6 +67,8 @@ class parameter_source {
     }
   }
   [[nodiscard]] const std::optional<failure>& problem() const { return problem_; }
+  /// Returns the ack that the handler has taken, or else an empty one.
+  [[nodiscard]] const ack& reply() const { return reply_; }
 
  private:
   template <class T>
@@ -78,6 +84,7 @@ class parameter_source {
   const invocation& call_;
   std::size_t index_ = 0;
   std::optional<failure> problem_;
+  ack reply_;
 };
 
 /// Marks a handler that was passed to `in_order`.
@@ -220,6 +227,7 @@ template <class Values>
 struct handler_storage {
   std::shared_ptr<const void> owner;
   Values values;
+  shared_work work{};
 };
 
 /// `task_answer` and `task_failure` answer the client when a coroutine handler has ended. They are
@@ -284,14 +292,18 @@ void call_handler(F& handler, const std::shared_ptr<const void>& owner, const in
         std::make_shared<storage_type>(storage_type{owner, values_type{{source.take<Ps>()}...}});
     if (!source.problem()) {
       const responder respond{call.sender, call.wants_ack, std::string(call.event)};
-      return start(keep_alive, keep_alive->values.pass_to(handler), task_answer{respond, on_done},
-                   task_failure{respond, on_done});
+      start(keep_alive, keep_alive->values.pass_to(handler), task_answer{respond, on_done},
+            task_failure{respond, on_done});
+      // The coroutine waits, perhaps for another library, which does not charge the client.
+      if (keep_alive.use_count() > 1) keep_alive->work = current_work();
+      return charge_if_kept(source.reply());
     }
   } else {
     values_type values{{source.take<Ps>()}...};
     if (!source.problem()) {
       if constexpr (std::is_void_v<result_type>) {
         values.pass_to(handler);
+        if constexpr ((is_ack<Ps> || ...)) charge_if_kept(source.reply());
       } else {
         const responder respond{call.sender, call.wants_ack, std::string(call.event)};
         respond(values.pass_to(handler));

@@ -256,8 +256,10 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
       if constexpr (is_plain) {
         function.tell(call.sender, "any", socket(call.sender), call.event, call.arguments.keep());
       } else {
+        const ack reply = call.wants_ack ? ack(call.sender, *call.wants_ack) : ack();
         function.tell(call.sender, "any", socket(call.sender), call.event, call.arguments.keep(),
-                      call.wants_ack ? ack(call.sender, *call.wants_ack) : ack());
+                      ack(reply));
+        charge_if_kept(reply);
       }
     };
   }

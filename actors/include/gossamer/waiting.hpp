@@ -10,6 +10,7 @@
 // asio.hpp for operations of Boost.Asio.
 #pragma once
 
+#include "gossamer/detail/shared_work.hpp"
 #include "gossamer/socket.hpp"
 #include "gossamer/task.hpp"
 
@@ -36,7 +37,8 @@ class turn_taking;
 class resumption {
  public:
   /// Remembers the lane whose callback is running, if any, and whether that callback excludes
-  /// others by `nsp::single_lane`.
+  /// others by `nsp::single_lane`. The packet that the callback serves counts as unfinished work
+  /// for as long as this object exists.
   resumption();
   /// Runs `proceed` on the remembered lane, at once if the caller is a callback of that lane.
   /// Without a remembered lane, runs it on the calling thread. A lane that has ended destroys
@@ -47,6 +49,7 @@ class resumption {
  private:
   std::shared_ptr<lane> lane_;
   turn_taking* turns_ = nullptr;  // Only `lane_` uses this pointer.
+  shared_work work_;
 };
 
 /// Holds a waiting coroutine. Unless `resume` or `forget` is called, the destructor destroys the

@@ -327,7 +327,7 @@ struct options {
   /// The limit for the unsent output and unfinished input of all clients together. Over it, the
   /// users or addresses that hold most lose connections; over half of it, they lose only stalled
   /// connections. 0 means a quarter of the memory, up to 1 GiB, and for stalled connections up to
-  /// 128 MiB.
+  /// 128 MiB. Events whose handlers wait may take half as much again.
   std::size_t buffer_bytes_max = 0;
 
   // -- platforms with one port --------------------------------------------------------------------

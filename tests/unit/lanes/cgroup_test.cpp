@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -53,6 +54,23 @@ TEST(Cgroup, BoundsTheLanes) {
   EXPECT_EQ((cgroup_limits{8, {}}.lanes_for(4)), 4U);
   EXPECT_EQ((cgroup_limits{{}, 256U << 20U}.lanes_for(32)), 4U);
   EXPECT_EQ((cgroup_limits{0.1, 1}.lanes_for(0)), 1U);
+}
+
+TEST(Cgroup, SharesTheMemoryAmongTheNodesOfASupervisor) {
+  const std::size_t whole_bytes = usable_memory_bytes();
+  ::setenv("GOSSAMER_INTERNAL_MEMORY_SHARES", "4", 1);
+  EXPECT_EQ(usable_memory_bytes(), whole_bytes / 4);
+  ::setenv("GOSSAMER_INTERNAL_MEMORY_SHARES", "none", 1);
+  EXPECT_EQ(usable_memory_bytes(), whole_bytes);
+  ::unsetenv("GOSSAMER_INTERNAL_MEMORY_SHARES");
+}
+
+TEST(Cgroup, FitsOnlyDefaultBoundsToTheMemory) {
+  const std::size_t whole_bytes = usable_memory_bytes();
+  EXPECT_EQ(fitted_to_memory(whole_bytes, whole_bytes, 4), whole_bytes / 4);
+  EXPECT_EQ(fitted_to_memory(whole_bytes + 1, whole_bytes, 4), whole_bytes + 1);
+  EXPECT_EQ(fitted_to_memory(whole_bytes, whole_bytes, whole_bytes), 8U << 20U);
+  EXPECT_EQ(fitted_to_memory(1000, 1000, 4), 1000U);
 }
 
 }  // namespace

@@ -45,6 +45,31 @@ TEST(ReleasedRoutes, AHandlerThatKeepsItsResponderAnswersLater) {
   EXPECT_EQ(client.get("/now").body, "the result");
 }
 
+TEST(ReleasedRoutes, ThatWaitAreBoundedAfterTheirClientsHaveGone) {
+  std::atomic<int> waiting_count = 0;
+  loopback_server node([](options& settings) { settings.buffer_bytes_max = 32U << 20U; });
+  node.io.http().post("/slow", [&](const http::routed_request&, http::responder&) -> task<> {
+    co_await completion<>([&](auto done) {
+      (void)node.io.after(std::chrono::hours(1), done);
+      ++waiting_count;
+    });
+  });
+  node.io.http().get("/now", [](const auto&, auto&) { return std::string("the result"); });
+  // The client's share is half of the 16 MiB for unfinished work.
+  const auto port = node.listen();
+  const std::string body(950'000, 'x');
+  for (int count = 1; count <= 8; ++count) {
+    const test_client client(port);
+    client.request("POST", "/slow", body);
+    ASSERT_TRUE(eventually([&] { return waiting_count == count; }));
+  }
+  test_client client(port);
+  const http_answer refusal = client.post("/slow", body);
+  EXPECT_EQ(refusal.status, 503U);
+  EXPECT_TRUE(refusal.body.contains("overloaded"));
+  EXPECT_EQ(client.get("/now").body, "the result");
+}
+
 /// Answers the responders that it is given when the test says so.
 struct waiting_room {
   std::string add(http::responder response) {
