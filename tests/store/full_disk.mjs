@@ -4,7 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { until } from '../clients/lib/server.mjs';
 import {
-  ask, call, entry, fill, hears, key, killAll, read, reader, refusal, room, startDocuments, startNode, succeedsSoon, unlimited, visitor,
+  ask, call, entry, fill, hears, key, killAll, read, reader, refusal, room, startDocuments, startNode, succeedsSoon, unlimited,
+  visitor,
 } from './lib/calls.mjs';
 import { ownPostgres, PostgresDatabase, SqliteDatabase } from './lib/databases.mjs';
 import { plain, runDeclared } from './lib/runner.mjs';
@@ -91,7 +92,8 @@ plain('extended', 'sqlite: a checkpoint without space loses nothing', async (sta
 });
 
 for (const getsSpace of [true, false]) {
-  plain('extended', `sqlite: a stop on a full disk ${getsSpace ? 'saves once there is space' : 'reports its loss'}`, async (stage) => {
+  const outcome = getsSpace ? 'saves once there is space' : 'reports its loss';
+  plain('extended', `sqlite: a stop on a full disk ${outcome}`, async (stage) => {
     const disk = mountDisk(stage);
     const database = new SqliteDatabase(stage, `${disk}/store.db`);
     const [node] = await startDocuments(stage, database, 1, { WRITE_BEHIND: 'yes' });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { releasedProgram } from '../cluster/roll_release.mjs';
 import {
-  accessOf, ask, ban, entry, fill, hears, publish, publishMany, range, read, reader, replace, room, startDocuments, startNode, stopAll,
-  succeeds, unlimited, visitor,
+  accessOf, ask, ban, entry, fill, hears, publish, publishMany, range, read, reader, replace, room, startDocuments, startNode,
+  stopAll, succeeds, unlimited, visitor,
 } from './lib/calls.mjs';
 import { both, runDeclared } from './lib/runner.mjs';
 

@@ -70,7 +70,9 @@ void history_node::dispatch(const node_id& sender, message& incoming) {
           });
           driver_.on_progress_report(content);
         } else if constexpr (std::is_same_v<kind, shared_limits>) {
-          if (content != limits_) driver_.on_other_limits(content);
+          shared_limits expected = limits_;
+          expected.bytes_max = content.bytes_max;  // It follows the memory of each node.
+          if (content != expected) driver_.on_other_limits(content);
         } else if constexpr (std::is_same_v<kind, pushes_skipped>) {
           for (std::size_t i = 0; i < shard_count; ++i) {
             const auto shard = static_cast<shard_index>(i);

@@ -98,7 +98,8 @@ both('extended', 'a fence or a constraint fails only its own entity of a commit'
   assert.equal(await fill(editor, 'first', 200, 1), 200);
   await database.refuseState('poison');
   await database.sql(`UPDATE @entities SET fence = fence + 1 WHERE key = CAST('70' AS ${database.bytesType})`);
-  assert.deepEqual(await failuresOf(editor, (i) => i === 130 ? 'poison' : 'second'), { 70: 'entity_unavailable', 130: 'outcome_unknown' });
+  const failures = await failuresOf(editor, (i) => i === 130 ? 'poison' : 'second');
+  assert.deepEqual(failures, { 70: 'entity_unavailable', 130: 'outcome_unknown' });
   await killAll(stage);
   assert.equal(await database.count(`@entities WHERE length(state) = ${'{"lines":["first","second"]}'.length}`), 198);
 });
