@@ -159,17 +159,15 @@ class revocation_driver final : public node::service_driver {
   std::deque<key_call> spread_;   // The calls that wait for the store or the file.
   std::size_t saving_count_ = 0;  // How many calls of `spread_` the file is saving.
   std::optional<time_point> saving_since_;
-  bool has_unsaved_calls_ =
-      false;  // A call's save has failed, and no later save has made up for it.
+  bool has_unsaved_calls_ = false;  // A save has failed, and no later one has made up for it.
   bool has_sync_failed_ = false;
   std::deque<waiting_check> checks_;
-  bool has_received_ =
-      false;  // Entries of a list that is not current have come since the last turn.
+  bool has_received_ = false;  // Missing entries have arrived since the last turn.
   time_point stalls_at_{};
   std::vector<user_handler> handlers_;
   bool is_closed_ = false;
-  std::optional<revocation_file>
-      file_;  // It comes last, because its thread uses the other members.
+  // The file comes last, because its thread uses the other members.
+  std::optional<revocation_file> file_;
 };
 
 }  // namespace gossamer::detail
