@@ -1,7 +1,7 @@
 # Clusters of real programs under overlapping faults.
 gossamer_suite(nemesis_checker
   COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs store.test.mjs affinity.test.mjs
-  fleet.test.mjs jobs.test.mjs)
+  fleet.test.mjs jobs.test.mjs shortages.test.mjs)
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 gossamer_suite(nemesis_node COMMAND node nemesis.mjs --node mixed_faults ENVIRONMENT ${program} TIER extended LABEL cluster)
@@ -29,6 +29,7 @@ gossamer_long(nemesis_jobs PART nemesis COMMAND node jobs.mjs {filter} --jobs 2 
 
 if(NOT TARGET documents)
   gossamer_skipped(nemesis "a library of tests/cluster/documents is missing" TIER extended)
+  gossamer_skipped(nemesis_shortages "a library of tests/cluster/documents is missing" TIER extended)
   gossamer_skipped(nemesis_store "a library of tests/cluster/documents is missing" TIER extended)
   return()
 endif()
@@ -41,6 +42,9 @@ set_tests_properties(nemesis PROPERTIES RUN_SERIAL TRUE)
 gossamer_long(nemesis PART nemesis COMMAND node nemesis.mjs {filter} --seeds 0 --jobs 2 ENVIRONMENT ${programs})
 gossamer_long(nemesis_seeds PART nemesis_seeds COMMAND node nemesis.mjs seed_ --jobs 2 --minutes 25 --first-seed {seed}
   ENVIRONMENT ${programs})
+
+gossamer_suite(nemesis_shortages COMMAND node nemesis.mjs short_of_ --jobs 1 ENVIRONMENT ${programs} TIER extended LABEL cluster)
+set_tests_properties(nemesis_shortages PROPERTIES RUN_SERIAL TRUE)
 
 gossamer_suite(nemesis_store COMMAND node nemesis.mjs --store postgres mixed_faults ENVIRONMENT ${programs}
   TIER extended LABEL cluster)

@@ -1,4 +1,4 @@
-// Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
+// Disturbs clusters of real processes, each plan in namespaces of its own, and checks what their clients have seen.
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
 //                    [--node [--filter-by-room]] [--affinity] [--store postgres|sqlite]
@@ -32,6 +32,7 @@ import { recoveryPlans } from './lib/recovery_plans.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
 import { scripted } from './lib/scripted.mjs';
 import { planOf, runPlan } from './lib/seeded.mjs';
+import { shortagePlans, whySkipped } from './lib/shortage_plans.mjs';
 import { runStoreSeed, storePlans } from './lib/store_plans.mjs';
 import { StoreTrial } from './lib/store_trial.mjs';
 import { Trial } from './lib/trial.mjs';
@@ -40,7 +41,7 @@ const number = (value) => ({ type: 'string', default: String(value) });
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
+    seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(8), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' }, affinity: { type: 'boolean' },
     node: { type: 'boolean' }, store: { type: 'string' },
     'filter-by-room': { type: 'boolean' }, record: { type: 'boolean' },
@@ -62,13 +63,13 @@ if (filtersByRoom && !values.node) {
 const hasCopies = !isNode && !store;
 const specialPlans = (hasAffinity && affinityPlans) || (isNode ? nodePlans : storePlans[store]);
 const plans = specialPlans ? { ...specialPlans } : {
-  ...scripted, ...recoveryPlans, ...accessPlans, ...historyPlans, ...copiesPlans, ...durabilityPlans,
+  ...scripted, ...recoveryPlans, ...accessPlans, ...historyPlans, ...copiesPlans, ...durabilityPlans, ...shortagePlans,
 };
 const runSpecialSeed = hasAffinity ? runAffinitySeed : store && runStoreSeed;
 const firstSeed = Number(values['first-seed']);
 for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
   const rounds = Number(values.rounds);
-  plans[`seed_${seed}`] = (trial) => runSpecialSeed?.(trial, seed, rounds) ?? runPlan(trial, planOf(seed, rounds));
+  plans[`seed_${seed}`] = (trial) => runSpecialSeed?.(trial, seed, rounds) ?? runPlan(trial, planOf(seed, rounds, isNode));
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
@@ -110,6 +111,7 @@ async function runHere(name) {
     problems.push(error instanceof AssertionError ? `violation: ${name}: ${error.message}` : `  ${error.message}`);
   });
   await trial.database?.stop();
+  trial.disk.unmount();
   writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
   const verdict = verdictOf(trial.history);
   const passed = problems.length + Object.keys(verdict.violations).length === 0;
@@ -147,7 +149,12 @@ process.once('exit', () => children.forEach((child) => child.kill('SIGTERM')));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
 
 async function runInNamespace(name) {
-  const [program, ...args] = [...unshare, process.execPath, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
+  const obstacle = whySkipped(name);
+  if (obstacle) {
+    console.log(`ok   ${name} # SKIP ${obstacle}`);
+    return { name, report: '', passed: true };
+  }
+  const [program, ...args] = [...unshare, '--mount', process.execPath, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
   // The plan is detached, because the kernel wakes the stopped processes of a process group that loses its shell. Its nodes are
   // not, because Linux may share the CPU equally among sessions, and so many would starve the other suites.
   const options = { detached: true, stdio: ['ignore', 'pipe', 'inherit'], timeout: plan_ms + patience_ms };

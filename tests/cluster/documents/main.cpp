@@ -98,6 +98,18 @@ void add_reminders(gossamer::server& io, const gossamer::entity_type<document>& 
         });
 }
 
+// Appends a line to the documents with these numbers, one after the other. Counts the answers.
+void add_fill(gossamer::server& io, const gossamer::entity_type<document>& documents) {
+  io.on("fill", [documents](int first, int count, std::string line) -> gossamer::task<int> {
+    int answered = 0;
+    for (int i = first; i < first + count; ++i) {
+      const auto number = co_await documents.call(std::to_string(i), append, line);
+      answered += number.has_value() ? 1 : 0;
+    }
+    co_return answered;
+  });
+}
+
 int main() {
   gossamer::options how;
   how.connection_state_recovery.emplace();
@@ -110,6 +122,7 @@ int main() {
       std::getenv("DATABASE") && !how.store ? in_sqlite() : gossamer::entity_options<document>();
   if (const char* copies = std::getenv("COPIES")) store.copies = std::stoul(copies);
   store.uses_store = how.store != nullptr;
+  store.saves_before_answer = std::getenv("WRITE_BEHIND") == nullptr;
   store.needs_quorum = std::getenv("QUORUM") != nullptr;
   if (const char* slowness = std::getenv("TEST_SLOWNESS")) {
     store.move_timeout *= std::stoi(slowness);
@@ -142,7 +155,12 @@ int main() {
     if (!erased) co_return gossamer::failure(erased.error());
     co_return true;
   });
+  io.on("hold", [&io](std::string text, int delay_ms) -> task<std::size_t> {
+    co_await io.sleep(std::chrono::milliseconds(delay_ms));
+    co_return text.size();
+  });
   add_later_appends(io, documents);
   add_reminders(io, documents);
+  add_fill(io, documents);
   return examples::serve(io, where);
 }

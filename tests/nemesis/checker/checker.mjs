@@ -9,12 +9,14 @@ import * as presence from './presence.mjs';
 import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
 import * as roomLogs from './room_logs.mjs';
+import * as shortages from './shortages.mjs';
 import * as store from './store.mjs';
 import * as tasks from './tasks.mjs';
 import { Timeline } from './timeline.mjs';
 
 const rules = {
   ...processes, ...delivery, ...tasks, ...recovery, ...answers, ...entities, ...copiedEntities, ...presence, ...roomLogs,
+  ...shortages,
 };
 
 /** `violations` has the sentences of each broken rule by its name. `excuses` has a count for each `rule.excuse` that applied. */

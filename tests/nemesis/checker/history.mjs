@@ -30,12 +30,19 @@ export function emptyHistory(slowness = 1) {
     hasCopies: true,
     /** The `cluster_members_min` that the entities with copies or the keys need, or 0 if they need no quorum. */
     quorum: 0,
+    /** The `descriptorCount` and `memory_bytes` that each node may have, and the `disk_bytes` of all. Each may be absent. */
+    limits: {},
+    /** The slot whose backend runs under `gossamer cluster`, or whose application runs under `gossamer run`. */
+    supervisedSlot: undefined,
     // For entities with copies, a round also has `changesLostBefore` and `changesLost`.
     // For rooms with history, a round also has `entriesLostBefore`, `logs: { reads, lost, at }` and perhaps `branches`.
     // `reads` has { logs, incomplete } for each boot, and `branches` has the same for each side of a partition.
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, entitiesAfter, lostBefore, lostAfter, documents, presence }
     boots: [], // { id, slot, host, isSeed, startedAt, readyAt, lackedQuorum, endingAt, endedAt, killed, unplugged }
     faults: [], // { kind, side, others, from, to }
+    // A target is { boot, app, limits, visits, probes }, where `limits` are those that the kernel shows. lib/crowds.mjs describes
+    // the visits. A probe is { status, answersCommands, descriptorCount, at }. `socketCount` counts the removed Unix sockets.
+    shortages: [], // { kind, slots, from, to, targets, socketCount }
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
     // Its `triedBefore` lists the boots at which the client has failed to connect since its last connection.
@@ -52,10 +59,10 @@ export function emptyHistory(slowness = 1) {
     calls: [], // { app, op, key, line, boot, sender, sentAt, answeredAt, position, isSet, lines, error }
     publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.
     streams: [], // { user, room, got: [{ id, position, at } or { isReset, position, at }] }, across the user's sessions
-    // With a store, a publish has the id that it `replaces`, and a round has `admissions`: a list of { user, boot, outcome }.
+    // With a store, a publish has the id that it `replaces`. After revocations, a round has `admissions`: { user, boot, outcome }.
     databaseFaults: [], // { kind, slots, from, to }
     pages: [], // { room, boot, sentAt, answeredAt, entries, complete, error }, for each read of a log's end under load
-    revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, error }
+    revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, warning, error }
     visits: [], // { user, boot, sentAt, outcome }, for each connect of such a user under load
     // With affinity, a boot names its `worker`, and a round has `games: { reads, keys, at }`. `reads` has a list of
     // { worker, game, lines } or { status } for each key. `keys` has { held, stored } for each boot. `line` is a play's index.

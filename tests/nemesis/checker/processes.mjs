@@ -3,6 +3,8 @@ import { anyApplies, unless } from './excuses.mjs';
 import { mayBeStalled } from './forks.mjs';
 import { lossLine, seconds } from './history.mjs';
 
+const unsavedLine = /this stop loses the unsaved changes of/;
+
 /** `gossamer` has status 3 for a loss. The documents' server has its own `main`, which may return 1 for any unclean stop. */
 const reportsLoss = (timeline, { boot, app, status }) =>
   status === 3 || (status === 1 && app !== 'backend' && timeline.hasLogged(timeline.boot(boot), app, lossLine));
@@ -18,15 +20,22 @@ function mayFindNoTaker(timeline, app, { endingAt }, at) {
   };
 }
 
-/** A stop loses last copies only in a fault, and says so in both its log and its status. With a store it has none. */
+/**
+ * A stop loses last copies only in a fault, and unsaved revocations only on a full disk. It says so in both its log and its status.
+ * With a store it has no last copies.
+ */
 export function* lossyStops(timeline) {
   for (const exit of timeline.exits) {
     const { boot: id, app, status, at } = exit;
     const boot = timeline.boot(id);
-    const isLogged = timeline.hasLogged(boot, app, lossLine);
+    const [losesCopies, losesChanges] = [lossLine, unsavedLine].map((line) => timeline.hasLogged(boot, app, line));
+    const isLogged = losesCopies || losesChanges;
     const subject = `${id} ${app} ended with ${status} at ${seconds(at)}`;
-    if (isLogged !== reportsLoss(timeline, exit)) yield `${subject}, and has logged ${isLogged ? 'a' : 'no'} loss of last copies`;
-    else if (isLogged) yield unless(app === 'store' ? {} : mayFindNoTaker(timeline, app, boot, at), `${subject} without a cause`);
+    if (isLogged !== reportsLoss(timeline, exit)) yield `${subject}, and has logged ${isLogged ? 'a' : 'no'} loss`;
+    else if (losesCopies) {
+      yield unless(app === 'store' ? {} : mayFindNoTaker(timeline, app, boot, at), `${subject} without a cause`);
+    }
+    if (losesChanges && !timeline.hasFullDisk(boot.endingAt)) yield `${subject}, and has not saved although the disk had space`;
     const stays = (other) => !timeline.mayBeStrangers(boot, other, boot.endingAt, at);
     if (timeline.hasLogged(boot, app, /no other node stays/) && timeline.serving(boot.endingAt, at).some(stays)) {
       const rejected = timeline.outages(boot.endingAt, at).some(({ kind }) => kind === 'reject') &&

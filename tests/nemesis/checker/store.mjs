@@ -4,6 +4,7 @@ import { seconds } from './history.mjs';
 export { misappliedCalls, staleCopies } from './entities.mjs';
 export { leaks } from './processes.mjs';
 export { divergedLogs, laggingReaders } from './room_logs.mjs';
+export { exhaustedNodes, failedProbes, idleShortages, mistreatedVisitors } from './shortages.mjs';
 
 /** A call that needs the database is answered within 8 s. The rest is for the way there and back. */
 const answer_ms = 10_000;

@@ -90,6 +90,11 @@ export class Timeline {
 
   isShaken(from, to) { return this.outages(from, to).length > 0; }
 
+  /** Whether the disk was full for the whole time between these two. */
+  hasFullDisk(from, to = from) {
+    return this.shortages.some((shortage) => shortage.kind === 'full_disk' && shortage.from <= from && !(shortage.to < to));
+  }
+
   /** Whether some node may have been unable to reach another, or has not known it. */
   isUnsettled(from, to) { return this.isShaken(from, to) || this.#searches.some((search) => overlaps(search, from, to)); }
 

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { within } from '../../clients/lib/server.mjs';
-import { Process, sumIn } from '../../lib/launcher.mjs';
+import { Process, isAlive, sumIn } from '../../lib/launcher.mjs';
 import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
 import { request } from './http.mjs';
 
@@ -38,8 +38,26 @@ function commandOf(app, port, { hasRecovery, hasLogs, reconnectsAtGaps, hookUrl 
   ];
 }
 
+/** The beginning of a command line that applies a trial's limits. The hard ones are as low, because a node raises its own. */
+const limitedBy = ({ descriptorCount, memory_bytes }) => [
+  ...descriptorCount ? ['prlimit', `--nofile=${descriptorCount}`] : [],
+  ...memory_bytes ? ['prlimit', `--data=${memory_bytes}`] : [],
+];
+
+/** The supervisor appends 1 to the name of its only node, so that node's slot must be n1. It assigns the host and the port. */
+function supervised([program, ...args]) {
+  const isAssigned = (arg) => /^--(host|port)=/.test(arg);
+  return [program, 'cluster', '--nodes=1', '--name=n', ...args.filter(isAssigned), '--', ...args.filter((arg) => !isAssigned(arg))];
+}
+
+export function onlyChildOf(pid) {
+  const child = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+  if (!child) throw new Error(`the process ${pid} does not have exactly one child`);
+  return child;
+}
+
 /** The variables that all kinds of nodes get. `addressOf` returns the cluster address of a slot. */
-export function environmentOf({ app, boot }, { history, folder }, addressOf) {
+export function environmentOf({ boot, controlFolder }, history, addressOf) {
   return {
     // The sanitizer's quarantine and its stacks on the heap would look like a leak.
     ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4:max_uar_stack_size_log=16`,
@@ -47,7 +65,7 @@ export function environmentOf({ app, boot }, { history, folder }, addressOf) {
     GOSSAMER_CLUSTER_LISTEN: addressOf(boot.slot),
     GOSSAMER_CLUSTER_JOIN: seeds.map(addressOf).join(','),
     GOSSAMER_CLUSTER_SECRET: secret,
-    GOSSAMER_CLUSTER_CONTROL_DIR: path.join(folder, app),
+    GOSSAMER_CLUSTER_CONTROL_DIR: controlFolder,
     GOSSAMER_CLUSTER_HOLD_TIME: history.hold_ms,
     GOSSAMER_CLUSTER_JOIN_TIME: 5000 * slowness,
   };
@@ -60,16 +78,20 @@ export async function descriptorsOf(pid) {
   return targets.filter((target) => target && !target.includes('.sqlite')).length;
 }
 
-/** A subclass starts the `process`, and sets `opsPort` and the promise `ended`. */
+/** A subclass starts the `process`, and sets `opsPort`, the `memberName` and the promise `ended`. */
 export class Node {
-  constructor(app, boot) {
+  constructor(app, boot, { history, disk }) {
     // The network namespace belongs to one trial, so fixed ports are free.
     Object.assign(this, { app, boot, port: 3000 + 100 * apps.indexOf(app) + numberOf(boot.slot) });
+    this.isSupervised = app === 'backend' && boot.slot === history.supervisedSlot;
+    this.controlFolder = disk.pathOf(app);
+    /** The folders that a logout or a cleaner may remove. */
+    this.runtimeFolders = [this.controlFolder];
   }
 
   get name() { return `${this.boot.id} ${this.app}`; }
 
-  get pid() { return this.process.pid; }
+  get pid() { return this.isSupervised ? onlyChildOf(this.process.pid) : this.process.pid; }
 
   signal(how) { this.process.signal(how); }
 
@@ -93,6 +115,12 @@ export class Node {
   }
 
   #read(file) { return readFileSync(`/proc/${this.pid}/${file}`, 'utf8'); }
+
+  /** The soft limits that the kernel applies. One that is absent is undefined. */
+  limits() {
+    const limitOf = (name) => Number(new RegExp(`Max ${name} +(\\S+)`).exec(this.#read('limits'))[1]) || undefined;
+    return { descriptorCount: limitOf('open files'), memory_bytes: limitOf('data size') };
+  }
 
   async usage() {
     const descriptors = await descriptorsOf(this.pid);
@@ -120,14 +148,15 @@ export class Node {
 }
 
 class Program extends Node {
-  constructor(app, boot, { history, folder, layout, log, database }) {
-    super(app, boot);
+  constructor(app, boot, { history, folder, disk, layout, log, database }) {
+    super(app, boot, { history, disk });
     const addressOf = (slot) => `${layout[slot]}:${7000 + 100 * apps.indexOf(app) + numberOf(slot)}`;
     this.opsPort = this.port + 1000;
+    this.memberName = boot.slot;
     const env = {
-      ...environmentOf(this, { history, folder }, addressOf),
+      ...environmentOf(this, history, addressOf),
       PORT: this.port,
-      XDG_STATE_HOME: path.join(folder, `state-${layout[boot.slot]}`),
+      XDG_STATE_HOME: disk.pathOf(`state-${layout[boot.slot]}`),
       GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
       ...app === 'store' && !database && { DATABASE: path.join(folder, 'documents.sqlite') },
@@ -140,10 +169,20 @@ class Program extends Node {
       const [, cause, peer] = /gap \((\w+)\): messages from (\S+) for clients/.exec(line) ?? [];
       if (cause && app === 'backend') history.gaps.push({ boot: boot.id, peer, cause, at: performance.now() });
     };
-    this.process = new Process(commandOf(app, this.port, history), { env, name: this.name, onLine });
+    const command = commandOf(app, this.port, history);
+    this.process = new Process([...limitedBy(history.limits), ...this.isSupervised ? supervised(command) : command],
+      { env, name: this.name, onLine });
     this.ended = this.process.ended.then(({ code, signal }) => {
       history.exits.push({ boot: boot.id, app, status: code ?? signal, report: this.process.crash, at: performance.now() });
     });
+  }
+
+  /** Lets the supervisor replace this node. */
+  async replace() {
+    const [from, before] = [this.process.output.length, this.pid];
+    this.signal('SIGHUP');
+    await this.process.says('all nodes were replaced', from);
+    await waitFor(() => !isAlive(before), `the end of the old ${this.name}`);
   }
 }
 

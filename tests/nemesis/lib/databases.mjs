@@ -1,10 +1,10 @@
 // The database of a trial with a store. `disturb` begins a fault, and returns the function that ends it.
-import path from 'node:path';
 import { Process } from '../../lib/launcher.mjs';
 import { startPostgres } from '../../store/lib/postgres.mjs';
 import { launchPgBouncer, poolerTls } from '../../store/lib/proxies.mjs';
 import { createCertificate } from '../../store/lib/tools.mjs';
 import { numberOf } from './boot.mjs';
+import { beginShortage } from './shortages.mjs';
 import { allSlots } from './slots.mjs';
 
 // libpq cannot choose its source address. So each slot has its own address of the server, by which the firewall knows it.
@@ -90,14 +90,15 @@ database.execute("BEGIN IMMEDIATE")
 print("the lock is held", flush=True)
 signal.pause()`;
 
-function sqlite({ folder }) {
-  const file = path.join(folder, 'store.sqlite');
+function sqlite(trial) {
+  const file = trial.disk.pathOf('store.sqlite');
   return {
     urlOf: () => `sqlite:${file}`,
     stop() {},
 
-    /** The only fault is a writer that hangs with the lock, and is then killed. */
-    async disturb() {
+    /** `kind` is full_disk, or lock for a writer that hangs with the lock and is then killed. */
+    async disturb(kind, slots) {
+      if (kind === 'full_disk') return beginShortage(trial, kind, slots);
       const writer = new Process(['python3', '-c', lockHolder, file]);
       await writer.says('the lock is held');
       return () => writer.end('SIGKILL');

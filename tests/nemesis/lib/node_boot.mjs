@@ -1,15 +1,19 @@
 // A boot whose only node is a Node application with its child. The history calls it the `backend`, so the same rules judge it.
-import { mkdirSync, readFileSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Process, isAlive } from '../../lib/launcher.mjs';
 import { patience_ms, waitFor } from '../../lib/wait.mjs';
-import { Boot, Node, descriptorsOf, environmentOf, numberOf, pingTimeout_ms } from './boot.mjs';
+import { Boot, Node, descriptorsOf, environmentOf, numberOf, onlyChildOf, pingTimeout_ms } from './boot.mjs';
 import { request } from './http.mjs';
 import { testTimeOf } from './player.mjs';
 
-const [preload, script, gamesScript] = ['../../../gateway/npm_package/register.cjs', '../app.cjs', '../games_app.cjs']
-  .map((file) => fileURLToPath(new URL(file, import.meta.url)));
+const [preload, cli, script, gamesScript] = [
+  '../../../gateway/npm_package/register.cjs', '../../../gateway/npm_package/cli.cjs', '../app.cjs', '../games_app.cjs',
+].map((file) => fileURLToPath(new URL(file, import.meta.url)));
+
+const clusterPortOf = (slot) => 7000 + 10 * numberOf(slot);
 
 /** A child appends its port to the name of its slot. */
 const withSlotNames = (text) => text.replaceAll(/\b(n\d)-\d+/g, '$1');
@@ -20,13 +24,15 @@ process.once('exit', () => [...pausedChildren].filter(isAlive).forEach((pid) => 
 
 class Application extends Node {
   #awaitsRestart = false;
+  #env;
 
-  constructor(boot, { history, folder, layout, log }) {
-    super('backend', boot);
+  constructor(boot, { history, folder, disk, layout, log }) {
+    super('backend', boot, { history, disk });
     this.opsPort = this.port;
     this.worker = boot.id;
+    this.memberName = `${boot.slot}-${clusterPortOf(boot.slot)}`;
     const env = {
-      ...environmentOf(this, { history, folder }, (slot) => `${layout[slot]}:${7000 + 10 * numberOf(slot)}`),
+      ...environmentOf(this, history, (slot) => `${layout[slot]}:${clusterPortOf(slot)}`),
       GOSSAMER_PROGRAM: process.env.GOSSAMER_PROGRAM,
       GOSSAMER_LOG_LEVEL: 'info', // The checker takes its evidence from the log.
       ...history.filtersByRoom && { GOSSAMER_CLUSTER_FILTER_BY_ROOM: 'true' },
@@ -34,6 +40,8 @@ class Application extends Node {
       ...history.hasAffinity && history.quorum > 0 && { GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
     mkdirSync(env.TMPDIR, { recursive: true });
+    this.#env = env;
+    this.runtimeFolders.push(env.TMPDIR);
     const noteExit = (status) =>
       history.exits.push({ boot: this.boot.id, app: this.app, status, report: this.process.crash, at: performance.now() });
     const onLine = (line) => {
@@ -47,7 +55,8 @@ class Application extends Node {
       noteExit(this.#awaitsRestart ? 'SIGKILL' : 'a crash of its child');
       this.#awaitsRestart = false;
     };
-    const command = [process.execPath, '-r', preload, history.hasAffinity ? gamesScript : script, this.port, pingTimeout_ms,
+    const launcher = this.isSupervised ? [cli, 'run', '--workers=1'] : ['-r', preload];
+    const command = [process.execPath, ...launcher, history.hasAffinity ? gamesScript : script, this.port, pingTimeout_ms,
       this.worker, ...history.storesGames ? [folder] : []];
     this.process = new Process(command, { env, name: this.name, onLine });
     // This also waits for the child, which shares the pipe. The application has no signal handler, so a stop ends it by SIGTERM.
@@ -66,18 +75,24 @@ class Application extends Node {
     if (join) join.appliedAt ??= note.appliedAt;
   }
 
+  get #workerPid() { return super.pid; }
+
   /** The pid of the child. */
-  get pid() {
-    const pid = Number(readFileSync(`/proc/${this.process.pid}/task/${this.process.pid}/children`, 'utf8'));
-    if (!pid) throw new Error(`${this.name} does not have exactly one child`);
-    return pid;
+  get pid() { return onlyChildOf(this.#workerPid); }
+
+  /** Lets `gossamer run` replace the worker. */
+  async replace() {
+    const before = this.#workerPid;
+    const reload = new Process([process.execPath, cli, 'reload', this.process.pid], { env: this.#env });
+    assert.equal((await reload.waitFor(() => reload.exit, 'the end')).code, 0, reload.output);
+    await waitFor(() => !isAlive(before), `the end of the old ${this.name}`);
   }
 
   async metricsText() { return withSlotNames(await super.metricsText()); }
 
   /** The memory is only that of the child, because the size of Node's heap depends on its garbage collector. */
   async usage() {
-    const descriptors = await descriptorsOf(this.process.pid);
+    const descriptors = await descriptorsOf(this.#workerPid);
     const ofChild = await super.usage();
     const sockets = Number.parseInt((await request(this.port, '/sockets')).body);
     return { ...ofChild, descriptors: ofChild.descriptors + descriptors, sockets: ofChild.sockets + sockets };
@@ -88,7 +103,7 @@ class Application extends Node {
     if (how === 'SIGSTOP') pausedChildren.add(pid);
     else pausedChildren.delete(pid);
     super.signal(how);
-    process.kill(pid, how);
+    if (!this.isSupervised) process.kill(pid, how);
   }
 
   async killChild() {

@@ -5,6 +5,7 @@ import { bannedInRoll } from './access_plans.mjs';
 import { seeds } from './boot.mjs';
 import { assertNoGap, assertNoNewSession, move, recoveryPlans, roll } from './recovery_plans.mjs';
 import { scripted } from './scripted.mjs';
+import { removedFolder } from './shortage_plans.mjs';
 
 const three = ['n0', 'n1', 'n2'];
 const needEntities = ['cut_off_reader', 'paused_owner'];
@@ -51,6 +52,7 @@ export const nodePlans = {
   },
 
   banned_in_roll: bannedInRoll,
+  short_of_folders: removedFolder,
   child_dies: (trial) => crashes(trial, 'child'),
   application_dies: (trial) => crashes(trial, 'application'),
   ...Object.fromEntries(Object.entries(scripted).filter(([name]) => !needEntities.includes(name))),

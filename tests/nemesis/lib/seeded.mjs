@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
+import { deprive, limits, shortageKinds } from './shortages.mjs';
 import { allBut, allSlots, firstSlots, majority, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';
 
 /** This slot never ends. So the cluster always has a joined member, and one process shows the leaks of all rounds. */
@@ -22,6 +23,7 @@ const themes = {
   ],
   hosts: [['unplug', 'cut_host']],
   links: [['broken_link', 'slow_links'], ['restart', 'scale', 'scatter']],
+  shortages: [['crowd', 'hoarder'], ['full_disk'], ['removed_folder', 'emptied_folder'], ['restart', 'scale'], ['scatter']],
 };
 
 const networkKinds = [...cuts, 'long_cut', 'cut_host', 'broken_link', 'slow_links'];
@@ -62,6 +64,7 @@ function roundOf(theme, present, layout, random) {
   };
   const stepOf = (kind) => {
     if (networkKinds.includes(kind)) return networkStepOf(kind, slots, layout, random);
+    if (shortageKinds.includes(kind)) return { kind, slots: [anchor], for_ms: random.between(2000, 8000) };
     switch (kind) {
       case 'pause': return { kind, slots: take(slots), for_ms: random.between(1000, 13_000) };
       case 'restart': return { kind, slots: take(allBut(anchor)), for_ms: random.between(0, 1000) };
@@ -91,13 +94,13 @@ function withReconnects({ theme, steps }, random) {
   return { theme, steps: [...steps, ...reconnects] };
 }
 
-/** Any four seeds in a row have both layouts, each with and without a quorum. */
-export function planOf(seed, roundCount) {
+/** Any four seeds in a row have both layouts, each with and without a quorum. Node applications get no shortages. */
+export function planOf(seed, roundCount, isNode) {
   const random = new Random(seed);
   const [layout, slots] = seed % 2 === 0 ? [sharedHosts, allSlots] : [ownHosts, firstSlots];
   const quorum = [1, 2].includes(seed % 4) ? majority : 0;
   const present = new Set(slots);
-  const names = Object.keys(themes);
+  const names = Object.keys(themes).filter((name) => !(isNode && name === 'shortages'));
   const chosen = Array.from({ length: roundCount }, (_, i) => names[i % names.length]);
   const rounds = random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, layout, random) }));
   return { slots, layout, quorum, rounds: rounds.map((round) => withReconnects(round, random)) };
@@ -106,6 +109,7 @@ export function planOf(seed, roundCount) {
 export async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms, rate_kbit }) {
   const [slot] = slots;
   await sleep(at_ms);
+  if (shortageKinds.includes(kind)) return deprive(trial, kind, slots, () => sleep(for_ms));
   switch (kind) {
     case 'add': return trial.start(slot);
     case 'remove': return trial.stop(slot);
@@ -122,6 +126,7 @@ export async function perform(trial, { at_ms, kind, slots, others = allBut(...sl
 }
 
 export async function runPlan(trial, { slots, layout, quorum, rounds }) {
-  await trial.begin(slots, { layout, quorum });
+  const isShort = rounds.some(({ theme }) => theme === 'shortages');
+  await trial.begin(slots, { layout, quorum, limits: isShort ? { ...limits.descriptors, ...limits.disk } : {} });
   for (const { steps } of rounds) await trial.round(() => Promise.all(steps.map((step) => perform(trial, step))));
 }

@@ -4,6 +4,7 @@ import { slowness } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
 import { perform } from './seeded.mjs';
+import { limits } from './shortages.mjs';
 import { allBut, allSlots, firstSlots } from './slots.mjs';
 import { keys } from './workload.mjs';
 
@@ -175,7 +176,18 @@ const postgresOnly = {
   },
 };
 
-export const storePlans = { postgres: { ...common, ...postgresOnly }, sqlite: common };
+const sqliteOnly = {
+  /** The disk has the database and the state folders. In the second round, a node crashes and starts on the full disk. */
+  async short_of_disk(trial) {
+    await trial.begin(three, { limits: limits.disk });
+    const whileFull = (meanwhile) =>
+      trial.round(() => trial.disturbDatabase('full_disk', three, () => trial.refusals(three).then(meanwhile)));
+    await whileFull(() => trial.workload.barrier('with a full disk'));
+    await whileFull(() => trial.kill('n2').then(() => trial.start('n2')));
+  },
+};
+
+export const storePlans = { postgres: { ...common, ...postgresOnly }, sqlite: { ...common, ...sqliteOnly } };
 
 /** No fault excuses anything, so each round has all kinds: of the links, of the database and of the processes. */
 function stepsOf(random, hasNetwork) {

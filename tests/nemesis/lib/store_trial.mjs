@@ -35,8 +35,9 @@ export class StoreTrial extends Trial {
   }
 
   /** All nodes start at once on an empty database. `setup` is its name in databases.mjs. */
-  async begin(slots, { hasRecovery = true, setup = this.history.store } = {}) {
+  async begin(slots, { hasRecovery = true, setup = this.history.store, limits } = {}) {
     this.history.hasRecovery = hasRecovery;
+    this.limit(limits);
     this.database = await databases[setup](this);
     await Promise.all(slots.map((slot) => this.launch(slot).ready()));
     await this.together();

@@ -15,6 +15,7 @@ import { divergedLogs, laggingReaders } from '../checker/room_logs.mjs';
 import { missedJoins } from '../checker/tasks.mjs';
 import { Timeline } from '../checker/timeline.mjs';
 import { Boot, belowMinimum } from './boot.mjs';
+import { Disk } from './disk.mjs';
 import { Firewall } from './firewall.mjs';
 import { NodeBoot } from './node_boot.mjs';
 import { Random } from './random.mjs';
@@ -34,6 +35,7 @@ export class Trial {
 
   constructor(name, folder) {
     this.folder = folder;
+    this.disk = new Disk(folder);
     this.random = new Random(`workload of ${name}`);
     this.history = emptyHistory(slowness);
     this.workload = new Workload(this);
@@ -298,12 +300,20 @@ export class Trial {
     return Promise.all(nodes.map(async ({ boot, app }) => ({ boot: boot.id, app, ...await boot[app].usage() })));
   }
 
+  /** Sets the limits of all nodes that start from now on. */
+  limit(limits = {}) {
+    this.history.limits = limits;
+    if (limits.disk_bytes) this.disk.mount(limits.disk_bytes);
+  }
+
   /** Starts a new cluster, and measures what its nodes use without clients. */
   async begin(slots = firstSlots, options = {}) {
     const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts, quorum = 0 } = options;
     // A Node application listens for gaps, and so keeps its clients.
     const reconnectsAtGaps = !this.history.isNode && !options.notifiesOfGaps;
-    Object.assign(this.history, { hold_ms, hasRecovery, quorum, reconnectsAtGaps, hookUrl: options.hookUrl });
+    const { hookUrl, supervisedSlot } = options;
+    Object.assign(this.history, { hold_ms, hasRecovery, quorum, reconnectsAtGaps, hookUrl, supervisedSlot });
+    this.limit(options.limits);
     this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
