@@ -11,6 +11,7 @@ from ports import free_ports
 from program import Process, get, path, wait_until
 
 BAR_COUNT = 90_000
+PUBLIC_KEY = {'kty': 'OKP', 'crv': 'Ed25519', 'x': '11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'}
 
 
 class Lists(BackendCase):
@@ -59,7 +60,7 @@ class Issuer(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(self.server.status)
         self.end_headers()
-        self.wfile.write(json.dumps({'keys': [{'kty': 'OKP', 'crv': 'Ed25519', 'x': '11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo'}]}).encode())
+        self.wfile.write(json.dumps({'keys': [PUBLIC_KEY]}).encode())
 
     def log_message(self, *_):
         pass
@@ -72,9 +73,9 @@ class Keys(BackendCase):
         threading.Thread(target=issuer.serve_forever, daemon=True).start()
         self.addCleanup(issuer.shutdown)
         url, port = f'http://127.0.0.1:{issuer.server_port}/', free_ports(8)
-        host = self.enterContext(Process(
-            [path(), 'cluster', '--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--ops-port={port + 1}', f'--cluster-port={port + 4}',
-             '--', *FLAGS, f'--auth-jwks={url}', f'--auth-issuer={url}', '--auth-audience=shop'], {'XDG_RUNTIME_DIR': str(self.folder)}))
+        command = [path(), 'cluster', '--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--ops-port={port + 1}',
+                   f'--cluster-port={port + 4}', '--', *FLAGS, f'--auth-jwks={url}', f'--auth-issuer={url}', '--auth-audience=a']
+        host = self.enterContext(Process(command, {'XDG_RUNTIME_DIR': str(self.folder)}))
         wait_until(lambda: get(port + 1, '/readyz')[0] == 200)
         host.prints('is up')
         issuer.status = 503

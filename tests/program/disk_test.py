@@ -13,7 +13,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from backend import BackendCase
+from backend import SECRET, BackendCase
 from ports import free_ports
 from program import PATIENCE_S, environment, path, run, wait_until
 
@@ -57,7 +57,7 @@ class Commands(Disk):
 
     def test_output_that_is_lost_fails_the_command(self):
         self.fill()
-        for arguments in (['--version'], ['--print-config'], ['init', '--help'], ['token', 'ada', f'--auth-secret={"s" * 32}']):
+        for arguments in (['--version'], ['--print-config'], ['init', '--help'], ['token', '--user=ada', f'--auth-secret={SECRET}']):
             with self.subTest(arguments), (self.disk / 'output').open('w') as output:
                 self.assertEqual(run(*arguments).returncode, 0)
                 ended = subprocess.run([path(), *arguments], env=environment(), stdout=output, stderr=subprocess.PIPE, text=True,
@@ -150,5 +150,6 @@ class Bans(Disk):
 if __name__ == '__main__':
     if os.environ.pop('TEST_OWN_MOUNTS', None) is None:
         as_root = [] if os.geteuid() == 0 else ['--user', '--map-root-user']
-        os.execvpe('unshare', ['unshare', '--mount', *as_root, sys.executable, '-B', *sys.argv], os.environ | {'TEST_OWN_MOUNTS': '1'})
+        os.environ['TEST_OWN_MOUNTS'] = '1'
+        os.execvp('unshare', ['unshare', '--mount', *as_root, sys.executable, '-B', *sys.argv])
     unittest.main(verbosity=2)
