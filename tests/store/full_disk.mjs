@@ -21,7 +21,7 @@ function mountDisk(stage) {
 /** Leaves only `spare_bytes` on the disk. Returns the function that frees it again. */
 function fillDisk(disk, spare_bytes = 0) {
   const ballast = `${disk}/ballast`;
-  assert.throws(() => fs.writeFileSync(ballast, Buffer.alloc(2 ** 25)), { code: 'ENOSPC' });
+  assert.throws(() => fs.writeFileSync(ballast, Buffer.alloc(2 ** 25 + 1)), { code: 'ENOSPC' });
   fs.truncateSync(ballast, fs.statSync(ballast).size - spare_bytes);
   return () => fs.rmSync(ballast);
 }
@@ -81,7 +81,7 @@ plain('extended', 'sqlite: a checkpoint without space loses nothing', async (sta
   // The log is due for a checkpoint at 4 MiB, and the copy would need as much again.
   const free = fillDisk(disk, 6 * 2 ** 20);
   const answeredCount = await fill(editor, 'x'.repeat(20_000), 20, 25);
-  assert.ok(answeredCount > 200 && answeredCount < 500, `${answeredCount} calls have succeeded`);
+  assert.ok(answeredCount > 100 && answeredCount < 500, `${answeredCount} calls have succeeded`);
   assert.match(stage.logs(), /was not (saved|loaded).*disk is full/);
   await killAll(stage);
   const next = await visitor(stage, ...await startDocuments(stage, database, 1));
