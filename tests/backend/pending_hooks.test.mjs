@@ -195,7 +195,8 @@ const cases = {
     await emit({ to: ['cookie:1'], event: 'early' });
     assert.equal((await api(sender, 'join', { to: ['user:cookie 0'], rooms: ['cookie:1'] })).complete, true);
     await api(sender, 'join', { to: ['cookie:given'], rooms: ['cookie:2'] });
-    await emit({ to: ['cookie:1'], event: 'first' }, { all: true, event: 'all' }, { to: ['cookie:1', 'cookie:2'], event: 'both' });
+    await emit({ to: ['cookie:1'], event: 'first' }, { all: true, event: 'all' });
+    await emit({ to: ['cookie:1', 'cookie:2'], event: 'both' });
     const expected = [['first', 'all', 'both'], ['all', 'both'], ['all'], ['early', 'first', 'all', 'both']];
     for (const [index, [client, hook]] of pending.entries()) {
       hook.answer({ sub: `cookie ${index}`, rooms: index === 1 ? ['cookie:given'] : [] });
