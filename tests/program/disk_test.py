@@ -57,7 +57,8 @@ class Commands(Disk):
 
     def test_output_that_is_lost_fails_the_command(self):
         self.fill()
-        for arguments in (['--version'], ['--print-config'], ['init', '--help'], ['token', '--user=ada', f'--auth-secret={SECRET}']):
+        commands = (['--version'], ['--print-config'], ['init', '--help'], ['token', '--user=ada', f'--auth-secret={SECRET}'])
+        for arguments in commands:
             with self.subTest(arguments), (self.disk / 'output').open('w') as output:
                 self.assertEqual(run(*arguments).returncode, 0)
                 ended = subprocess.run([path(), *arguments], env=environment(), stdout=output, stderr=subprocess.PIPE, text=True,
