@@ -309,14 +309,18 @@ void control_socket::on_timer(time_point now) {
 
 void control_socket::close() {
   constexpr milliseconds timeout{100};
-  std::promise<void> has_ended_repairs;
-  const auto posted = lanes_.service().post([this, &has_ended_repairs] {
-    cancel();
-    has_ended_repairs.set_value();
-  });
-  if (posted == post_result::accepted) has_ended_repairs.get_future().wait();
-  if (listener_) listener_->stop();
   const auto closed = std::make_shared<std::promise<void>>();
+  const auto has_released = std::make_shared<std::promise<void>>();
+  const auto posted = lanes_.service().post([this, has_released](lane& home) {
+    cancel();
+    // The start of a new listener may still be queued, and must come before its end.
+    (void)home.post([instance = std::move(listener_), has_released]() mutable {
+      instance.reset();
+      has_released->set_value();
+    });
+  });
+  if (posted == post_result::accepted)
+    (void)lanes_.await(has_released->get_future(), clock::now() + 5 * timeout);
   server_.close_connections(timeout, [closed] { closed->set_value(); });
   (void)lanes_.await(closed->get_future(), clock::now() + 5 * timeout);
 }
