@@ -95,7 +95,8 @@ it('a folder that others can change gets no socket and no secret, and gives none
 it('a second supervisor that starts right after the removal gets other names and the same secret', async (context) => {
   const first = await startFleet(context);
   removeFolder(first.controlFolder);
-  const second = await Fleet.launch(1, [`--cluster-join=127.0.0.1:${first.cluster_port}`], oneLane, { XDG_RUNTIME_DIR: first.folder });
+  const flags = [`--cluster-join=127.0.0.1:${first.cluster_port}`];
+  const second = await Fleet.launch(1, flags, oneLane, { XDG_RUNTIME_DIR: first.folder });
   context.after(() => second.signal('SIGKILL'));
   assert.match(second.output, new RegExp(`^node${second.port}-1 is up`, 'm'));
   first.peers = () => second.nodes;

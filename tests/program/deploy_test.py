@@ -208,7 +208,8 @@ class Scripts(Case):
         words = 'the nodes stop, within'
         self.assertTrue(words.encode() in pathlib.Path(path()).read_bytes(), 'the program logs other words')
         for speaker, code in (('', 0), ('node1 | ', 1)):
-            ended = self.agent('up; end_time=2; do_down', f'trap \'echo "{speaker}{words} 60 s"; sleep 4; exit\' TERM; echo all 3 nodes are up')
+            ended = self.agent('up; end_time=2; do_down',
+                               f'trap \'echo "{speaker}{words} 60 s"; sleep 4; exit\' TERM; echo all 3 nodes are up')
             self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
 
     def test_keep_a_file_that_they_cannot_write_whole(self):
@@ -372,7 +373,8 @@ class Scripts(Case):
         for file, arguments in ((self.secret(b'', 0o600), ()), (hosts, ('--inventory', hosts)), (sums, ('--install', app))):
             for script, encoding, locale in (('up', 'utf-16-le', 'C'), ('roll', 'utf-16-be', 'C.UTF-8')):
                 file.write_bytes('\ufeffhost=local nodes=1\r\n'.encode(encoding))
-                self.assertEqual(self.call(script, *arguments, code=1, LC_ALL=locale), f'{script}.sh: {utf16_refusal(file)}\n')
+                self.assertEqual(self.call(script, *arguments, code=1, LC_ALL=locale),
+                                 f'{script}.sh: {utf16_refusal(file)} with that of COPY\n')
             file.unlink()
         self.assertFalse((self.folder / '.local').exists())
 
@@ -418,7 +420,8 @@ class Scripts(Case):
         files = {file: file.read_bytes() for file in folder.iterdir()}
         for flags in ([], ['--new-authority']):
             without_space = ['bash', '-c', 'trap "" XFSZ; ulimit -f 0; "$@"', 'bash', self.scripts / 'make-certs.sh']
-            self.assertEqual(subprocess.run([*without_space, *flags, folder, 'web1'], capture_output=True, check=False).returncode, 1)
+            ended = subprocess.run([*without_space, *flags, folder, 'web1'], capture_output=True, check=False)
+            self.assertEqual(ended.returncode, 1)
             self.assertEqual({file: file.read_bytes() for file in folder.iterdir()}, files)
         self.assertTrue(trusted(first))
         old = shutil.copy(folder / 'web1.pem', self.folder / 'old.pem')
