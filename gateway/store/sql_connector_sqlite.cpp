@@ -4,10 +4,12 @@
 #include "gateway/store/sqlite_files.hpp"
 
 #include <cerrno>
+#include <filesystem>
 #include <fmt/format.h>
 #include <map>
 #include <mutex>
 #include <sqlite3.h>
+#include <sys/statvfs.h>
 #include <system_error>
 
 namespace gossamer::storage {
@@ -42,6 +44,14 @@ fault fault_of_sqlite(int code, int system_error) {
     case SQLITE_NOMEM: return fault::interrupted;
     default: return fault::unusable;
   }
+}
+
+// When SQLite cannot create a file, it tries to read it, and reports only that the file is missing.
+bool has_no_room_for_files(const std::filesystem::path& folder) {
+  struct statvfs volume{};
+  return ::statvfs(folder.c_str(), &volume) == 0 &&
+         ((volume.f_files != 0 && volume.f_favail == 0) ||
+          (volume.f_blocks != 0 && volume.f_bavail == 0));
 }
 
 class sqlite_connection final : public sql_connection {
@@ -160,7 +170,10 @@ class sqlite_connection final : public sql_connection {
   void check(int code) const {
     if (code == SQLITE_OK) return;
     std::string details = fmt::format("{}: {}", path_, sqlite3_errmsg(db_.get()));
-    const int system_error = sqlite3_system_errno(db_.get());
+    int system_error = sqlite3_system_errno(db_.get());
+    if (code == SQLITE_CANTOPEN && system_error == ENOENT &&
+        has_no_room_for_files(std::filesystem::path(path_).parent_path()))
+      system_error = ENOSPC;
     if (code == SQLITE_CANTOPEN || code == SQLITE_IOERR)
       details += ": " + std::generic_category().message(system_error);
     throw error(fault_of_sqlite(sqlite3_extended_errcode(db_.get()), system_error), details);

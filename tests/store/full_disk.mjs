@@ -11,9 +11,10 @@ import { ownPostgres, PostgresDatabase, SqliteDatabase } from './lib/databases.m
 import { plain, runDeclared } from './lib/runner.mjs';
 import { serverAccount } from './lib/tools.mjs';
 
-function mountDisk(stage) {
+function mountDisk(stage, fileCount = 1000) {
   const { folder } = serverAccount();
-  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=32m,mode=700,uid=${fs.statSync(folder).uid}`, 'tmpfs', folder]);
+  const options = `size=32m,nr_inodes=${fileCount},mode=700,uid=${fs.statSync(folder).uid}`;
+  execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', folder]);
   stage.after(() => execFileSync('umount', ['--lazy', folder]));
   return folder;
 }
@@ -71,6 +72,18 @@ for (const spare_kib of [0, 4, 16, 48]) {
     free();
     await succeedsSoon(node, 'publish', entry(room, 1));
     assert.deepEqual([await read(node, room), await database.sql('PRAGMA integrity_check')], [[1], 'ok']);
+  });
+}
+
+// The folder takes one inode, and a store takes three.
+for (const spareCount of [0, 1, 2]) {
+  plain('extended', `sqlite: a first start with room for ${spareCount} files waits for more`, async (stage) => {
+    const disk = mountDisk(stage, 1 + spareCount);
+    const node = await startNode(stage, new SqliteDatabase(stage, `${disk}/store.db`));
+    await node.says(/disk is full.*No space left/);
+    execFileSync('mount', ['--options-mode=ignore', '-o', 'remount,nr_inodes=10', disk]);
+    await succeedsSoon(node, 'publish', entry(room, 0));
+    assert.deepEqual(await read(node, room), [0]);
   });
 }
 

@@ -77,12 +77,12 @@ both('extended', 'entities answer no change while the database is locked, and th
 both('extended', 'the calls of many entities share commits', async (stage, database) => {
   const [node] = await startDocuments(stage, database, 1);
   const editor = await visitor(stage, node);
-  const queryCount = () => node.metric('gossamer_store_queries_total');
+  const queryCount = () => node.metric('store_queries_total');
   assert.equal(await fill(editor, 'first', 64, 20), 1280);
   const earlierCount = await queryCount();
   assert.equal(await fill(editor, 'second', 64, 20), 1280);
   const commitCount = await queryCount() - earlierCount;
-  assert.ok(commitCount < 1280 / 2, `1280 calls took ${commitCount} commits`);
+  assert.ok(commitCount >= 20 && commitCount < 1280 / 2, `1280 calls took ${commitCount} commits`);
   await killAll(stage);
   assert.equal(await database.count(`@entities WHERE length(state) = ${'{"lines":["first","second"]}'.length}`), 1280);
 });
