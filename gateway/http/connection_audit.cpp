@@ -4,7 +4,6 @@
 #include "gateway/http/connection_audit.hpp"
 
 #include "gateway/http/connection_registry.hpp"
-#include "gateway/http/descriptor_share.hpp"
 
 #include <algorithm>
 
@@ -36,7 +35,8 @@ void connection_audit::on_timer(time_point) {
                         !client.open(), &client});
   });
   const auto victims = pool_.ledger.report(home.index(), std::move(holdings), bounds);
-  if (pool_.ledger.total() >= capacity - spare_share(capacity))
+  // With a smaller total, the reports of some lanes are missing.
+  if (pool_.ledger.total() >= capacity / 3 * 2)
     pool_.largest = pool_.ledger.largest(bounds.account_min).value_or(connection_pool::nobody);
   home.arm(*this,
            std::clamp<duration>(20 * (home.read_clock() - began_at), milliseconds(50), seconds(1)));

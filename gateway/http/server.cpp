@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <numeric>
 #include <utility>
 
 namespace gossamer::http {
@@ -17,6 +16,10 @@ namespace {
 
 // This many connections beyond `connections_max` still get a 503. Further ones are closed at once.
 constexpr std::size_t turned_away_max = 1'000;
+
+// Polling clients leave gaps between their requests, after a broadcast all at once. So a server
+// counts as full for this long after a connection has got a spare descriptor.
+constexpr seconds full_time{1};
 
 // Aborts the connections of a lane. If the lane ends first, the destructor closes them.
 class cut_off_delivery final : public delivery {
@@ -131,29 +134,34 @@ admission server::admit(detached_connection& accepted, bool has_tls) {
   const std::uint64_t first_spare = connections_within(files);
   // A server for operators is among the things that the spare descriptors are kept for.
   const bool is_spare = number >= first_spare && !options_.on_service_lane;
-  auto fitting_count = fitting_count_.lock();
-  if (is_spare && fitting_count == nullptr) {
-    fitting_count_ = fitting_count = std::make_shared<const std::size_t>(
+  const bool was_full = fitting_count_ != nullptr && clock::now() < full_until_;
+  if (!was_full && fitting_count_.use_count() == 1) fitting_count_ = nullptr;
+  if (is_spare && fitting_count_ == nullptr) {
+    fitting_count_ = std::make_shared<const std::size_t>(
         open_count - std::min<std::size_t>(open_count, number - first_spare));
   }
-  const std::size_t capacity = std::min(count_max, fitting_count ? *fitting_count : SIZE_MAX);
-  if (!is_spare && open_count < capacity) return admission::begin;
+  if (is_spare) full_until_ = clock::now() + full_time;
+  const std::size_t capacity = std::min(count_max, fitting_count_ ? *fitting_count_ : SIZE_MAX);
+  if (!is_spare && !was_full && open_count < capacity) return admission::begin;
 
-  audit_connections(capacity);
+  // Surplus connections cost the largest account nothing, and those who displace others may stay,
+  // while either kind has at most half of the numbers for requests.
+  const bool has_room = number < requests_within(files);
+  const std::size_t half = (requests_within(files) - first_spare) / 2;
+  const auto surplus_count = static_cast<std::size_t>(std::max(fitting_count_.use_count() - 1, 0L));
   const account_id largest = descriptors_.largest;
-  // Those who displace others stay, so they leave half of the numbers for single requests.
-  const bool may_stay = open_count < capacity + spare_share(capacity) &&
-                        (!is_spare || number < std::midpoint(first_spare, requests_within(files)));
-  if (may_stay && largest != connection_pool::nobody &&
-      largest != address_account(accepted.peer.bytes()))
+  const bool displaces =
+      largest != connection_pool::nobody && largest != address_account(accepted.peer.bytes());
+  const bool has_margin = !displaces && capacity != count_max;
+  audit_connections(capacity + (has_margin ? half : std::min(surplus_count, half)));
+  const std::size_t overhang_max = is_spare ? half : spare_share(capacity);
+  if (has_room && displaces && open_count < capacity + surplus_count + overhang_max)
     return admission::begin;
-  if (number < requests_within(files)) {
-    if (open_count < count_max) {
-      accepted.surplus = is_spare ? fitting_count : std::make_shared<const std::size_t>();
-      return admission::begin;
-    }
-    if (!has_tls && open_count - count_max < turned_away_max) return admission::turn_away;
+  if (has_room && open_count < count_max) {
+    accepted.surplus = is_spare ? fitting_count_ : std::make_shared<const std::size_t>();
+    return admission::begin;
   }
+  if (has_room && !has_tls && open_count - count_max < turned_away_max) return admission::turn_away;
   // Any lane may count the refusal, because the counters of all lanes are added up.
   per_lane_.front()->count(refusal::server_full);
   return admission::close;

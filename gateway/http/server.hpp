@@ -113,9 +113,11 @@ class server {
   log_limiter log_limiter_;  // Limits the log lines that clients and proxies can provoke.
   const std::shared_ptr<buffer_pool> buffers_ = std::make_shared<buffer_pool>();
   connection_pool descriptors_;
-  // How many connections fit below the spare descriptors. The surplus connections with spare
-  // descriptors own this number, so new clients cannot fill the gaps that they should move into.
-  std::weak_ptr<const std::size_t> fitting_count_;
+  // How many connections fit below the spare descriptors, or null if the server does not lack any.
+  // Each surplus connection with a spare descriptor has a copy of the pointer. The number holds
+  // while there is one, so new clients cannot fill the gaps that those should move into.
+  std::shared_ptr<const std::size_t> fitting_count_;
+  time_point full_until_ = time_point::min();  // Until then, a gap does not count as room.
   std::vector<std::unique_ptr<lane_server>> per_lane_;
   std::vector<std::unique_ptr<listener>> listeners_;
   // Each accepted connection carries a copy of this pointer until it reaches its lane, so the use

@@ -73,6 +73,23 @@ for (const limit of [256, 2560]) {
   });
 }
 
+for (const kind of ['users', 'anonymous clients']) {
+  scene(`polling ${kind} keep their places while a crowd waits outside`, async (stage) => {
+    const full = await limitedNode(stage, 256, { auth_anonymous: true });
+    const pollers = [];
+    for (let i = 0; i < 20; i++) {
+      pollers.push(await stage.connect(full, kind === 'users' && { sub: `poller ${i}` }, { transports: ['polling'] }));
+    }
+    const anonymous = kind === 'users' ? {} : { auth: {} };
+    const served = await crowd(stage, full, 120, anonymous);
+    for (let round = 0; round < 10; round++) {
+      const [, newcomers] = await Promise.all([heard(full, [...pollers, ...served]), crowd(stage, full, 20, anonymous)]);
+      served.push(...newcomers);
+    }
+    assert.ok([...pollers, ...served].every(({ connected }) => connected));
+  });
+}
+
 scene('a full node with TLS refuses handshakes, and answers its backend', async (stage) => {
   const { certificate } = stage.secureServer();
   const full = await limitedNode(stage, 256, { tls_cert: certificate, tls_key: path.join(stage.folder, 'key.pem') });

@@ -13,6 +13,8 @@ const limit = 256;
 const openMax = limit - 64 + 4;
 const launcher = ['prlimit', `--nofile=${limit}`];
 const openCount = (pid) => fs.readdirSync(`/proc/${pid}/fd`).length;
+const assertReserve = (pid) => assert.ok(openCount(pid) <= openMax, `${openCount(pid)} descriptors`);
+const opensFile = (client) => ask(client, 'require("fs").readFileSync(__filename).length > 0');
 const answers = (site) => fetch(site.url, { signal: AbortSignal.timeout(5000) }).then(({ ok }) => ok, () => false);
 
 async function limitedSite(t) {
@@ -35,7 +37,8 @@ async function crowd(site, transport) {
 
 /** Opens more connections than a process can hold, and waits until some are closed. */
 async function silentConnections(site) {
-  const sockets = Array.from({ length: limit + 50 }, () => net.connect(new URL(site.url).port, '127.0.0.1').on('error', () => {}));
+  const { port } = new URL(site.url);
+  const sockets = Array.from({ length: limit + 50 }, () => net.connect(port, '127.0.0.1').on('error', () => {}));
   const close = () => sockets.forEach((socket) => socket.destroy());
   site.t.after(close);
   await until(() => sockets.filter(({ destroyed }) => destroyed).length >= sockets.length - openMax, 'the refusals');
@@ -48,8 +51,8 @@ for (const transport of ['websocket', 'polling']) {
     const clients = await crowd(site, transport);
     const served = clients.filter(({ connected }) => connected);
     assert.ok(served.length > 64 && served.length < limit, `${served.length} clients`);
-    for (const pid of [...site.workers, ...childrenOf(site.workers[0])]) assert.ok(openCount(pid) <= openMax, `${openCount(pid)}`);
-    for (const client of served.slice(0, 20)) assert.equal(await ask(client, 'typeof require("fs").readFileSync(__filename)'), 'object');
+    for (const pid of [...site.workers, ...childrenOf(site.workers[0])]) assertReserve(pid);
+    for (const client of served.slice(0, 20)) assert.ok(await opensFile(client));
     assert.ok(await answers(site));
   });
 }
@@ -58,7 +61,7 @@ test('silent connections leave a worker its last descriptors', async (t) => {
   const site = await limitedSite(t);
   const client = await site.connect();
   const close = await silentConnections(site);
-  assert.equal(await ask(client, 'typeof require("fs").readFileSync(__filename)'), 'object');
+  assert.ok(await opensFile(client));
   close();
   await until(() => answers(site), 'an answer');
 });
@@ -77,7 +80,7 @@ test('the primary can replace a worker for which too many connections wait', asy
   const site = await limitedSite(t);
   const worker = await site.hang();
   const close = await silentConnections(site);
-  assert.ok(openCount(site.app.pid) <= openMax, `${openCount(site.app.pid)}`);
+  assertReserve(site.app.pid);
   const reloaded = site.reload();
   await until(() => childrenOf(site.app.pid).some((pid) => pid !== worker), 'a new worker');
   close();

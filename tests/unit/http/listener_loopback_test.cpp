@@ -178,13 +178,14 @@ TEST_F(Listener, ServesSingleRequestsWhileItsApplicationLeavesOnlySpareDescripto
 
   files.close_all();
   surplus.close();
-  while (http->stats().connections() != 0) std::this_thread::yield();
-  on_lane([] {});  // The lane has destroyed the connection.
-  client ordinary(port);
-  for (int i = 0; i < 2; ++i) {
-    ordinary.write(plain_get);
-    EXPECT_EQ(ordinary.read_answer().status(), 200U);
-  }
+  const auto is_kept_alive = [this] {
+    client next(port);
+    next.write(plain_get);
+    return next.read_answer().field("Connection") != "close";
+  };
+  for (const auto deadline = clock::now() + seconds(20); !is_kept_alive();
+       std::this_thread::sleep_for(milliseconds(20)))
+    ASSERT_LT(clock::now(), deadline);
 }
 
 TEST_F(Listener, KeepsTheLastDescriptorsFreeOfClients) {
