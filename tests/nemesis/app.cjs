@@ -1,6 +1,7 @@
 // The Socket.IO application that `nemesis.mjs --node` runs under the preload. Its routes are those that the nemesis calls in
 // backend mode, and its side channel has the same port for UDP. It trusts its clients and callers.
 'use strict';
+const cluster = require('node:cluster');
 const { createServer } = require('node:http');
 const { json } = require('node:stream/consumers');
 const { attach } = require('../../gateway/npm_package/index.cjs');
@@ -109,5 +110,8 @@ async function answer(request) {
 
 server.listen(port, '127.0.0.1', async () => {
   started = gossamer.members();
-  channel = await openSideChannel(perform, port);
+  // At a reload, the old worker still has the channel's port. The new one needs none, because the load has ended by then.
+  channel = await openSideChannel(perform, port).catch((failure) => {
+    if (!cluster.isWorker || failure.code !== 'EADDRINUSE') throw failure;
+  });
 });

@@ -59,7 +59,7 @@ export function emptyHistory(slowness = 1) {
     calls: [], // { app, op, key, line, boot, sender, sentAt, answeredAt, position, isSet, lines, error }
     publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.
     streams: [], // { user, room, got: [{ id, position, at } or { isReset, position, at }] }, across the user's sessions
-    // With a store, a publish has the id that it `replaces`. After revocations, a round has `admissions`: { user, boot, outcome }.
+    // With a store, a publish has the id that it `replaces`. A round may have `admissions`: { user, boot, outcome }.
     databaseFaults: [], // { kind, slots, from, to }
     pages: [], // { room, boot, sentAt, answeredAt, entries, complete, error }, for each read of a log's end under load
     revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, warning, error }

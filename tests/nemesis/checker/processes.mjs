@@ -21,8 +21,8 @@ function mayFindNoTaker(timeline, app, { endingAt }, at) {
 }
 
 /**
- * A stop loses last copies only in a fault, and unsaved revocations only on a full disk. It says so in both its log and its status.
- * With a store it has no last copies.
+ * A stop loses last copies only in a fault, and unsaved revocations only on a full disk. It says so in both its log and its
+ * status. With a store it has no last copies.
  */
 export function* lossyStops(timeline) {
   for (const exit of timeline.exits) {

@@ -69,13 +69,14 @@ export function* mistreatedVisitors(timeline) {
   }
 }
 
-/** A revocation holds, unless its answer has said that it is not saved, or a stop during the same full disk has reported a loss. */
+/** A revocation holds, unless its answer, or a stop on the same full disk, has reported that it is not saved. */
 export function* silentLosses(timeline) {
   const { rounds, revocations, exits } = timeline;
   for (const { name, admissions = [] } of rounds) {
     for (const { user, boot, outcome } of admissions.filter((one) => one.outcome !== 'token_revoked')) {
       const { ok, warning, sentAt } = revocations.findLast((call) => call.user === user);
-      const isReported = ({ app, status, at }) => app === 'backend' && status === 3 && sentAt < at && timeline.hasFullDisk(sentAt, at);
+      const isReported = ({ app, status, at }) =>
+        app === 'backend' && status === 3 && sentAt < at && timeline.hasFullDisk(sentAt, at);
       const isTold = timeline.hasFullDisk(sentAt) && (!ok || warning || exits.some(isReported));
       if (!isTold) yield `after ${name}, ${user} is ${outcome} at ${boot} despite the revoke of ${seconds(sentAt)}`;
     }

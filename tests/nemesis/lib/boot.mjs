@@ -47,7 +47,8 @@ const limitedBy = ({ descriptorCount, memory_bytes }) => [
 /** The supervisor appends 1 to the name of its only node, so that node's slot must be n1. It assigns the host and the port. */
 function supervised([program, ...args]) {
   const isAssigned = (arg) => /^--(host|port)=/.test(arg);
-  return [program, 'cluster', '--nodes=1', '--name=n', ...args.filter(isAssigned), '--', ...args.filter((arg) => !isAssigned(arg))];
+  const ofNode = args.filter((arg) => !isAssigned(arg));
+  return [program, 'cluster', '--nodes=1', '--name=n', ...args.filter(isAssigned), '--', ...ofNode];
 }
 
 export function onlyChildOf(pid) {

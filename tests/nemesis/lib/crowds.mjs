@@ -36,9 +36,10 @@ export class Crowd {
     return { socket, visit };
   }
 
-  /** Connects in waves, because the clients of the workload share this process. */
+  /** Connects in waves, because the clients of the workload share this process. It gives up on a node that does not answer. */
   async #arrive(count, connect) {
-    for (let first = 0; first < count; first += waveSize) {
+    const hasTimedOut = ({ isAdmitted, askedAt, answeredAt }) => !isAdmitted && answeredAt - askedAt >= connect_ms;
+    for (let first = 0; first < count && !this.visits.some(hasTimedOut); first += waveSize) {
       await Promise.all(Array.from({ length: Math.min(waveSize, count - first) }, (_, i) => connect(first + i)));
     }
   }

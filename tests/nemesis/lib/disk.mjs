@@ -1,7 +1,7 @@
 // The folder in which the nodes of a trial keep their state, their control sockets and a SQLite store.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 export class Disk {
@@ -36,6 +36,7 @@ export class Disk {
 
 /** Removes a folder as a logout does, or only its files as a cleaner does. Returns the number of Unix sockets among them. */
 export function clean(folder, { keepsFolders }) {
+  if (!existsSync(folder)) return 0;
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => !entry.isDirectory());
   if (keepsFolders) for (const file of files) rmSync(path.join(file.parentPath, file.name), { force: true });
   else rmSync(folder, { recursive: true, maxRetries: 3 });

@@ -80,11 +80,15 @@ class Application extends Node {
   /** The pid of the child. */
   get pid() { return onlyChildOf(this.#workerPid); }
 
-  /** Lets `gossamer run` replace the worker. */
+  /** Lets `gossamer run` replace the worker. If its socket was removed, that waits until it has a new one. */
   async replace() {
     const before = this.#workerPid;
-    const reload = new Process([process.execPath, cli, 'reload', this.process.pid], { env: this.#env });
-    assert.equal((await reload.waitFor(() => reload.exit, 'the end')).code, 0, reload.output);
+    const { exit, output } = await waitFor(async () => {
+      const reload = new Process([process.execPath, cli, 'reload', this.process.pid], { env: this.#env });
+      await reload.waitFor(() => reload.exit, 'the end');
+      return !reload.output.includes('no `gossamer run` answers') && reload;
+    }, 'a reload that reaches `gossamer run`');
+    assert.equal(exit.code, 0, output);
     await waitFor(() => !isAlive(before), `the end of the old ${this.name}`);
   }
 

@@ -36,6 +36,8 @@ export async function removedFolder(trial) {
   // The history has no boot for the replacement, so the clients leave first.
   trial.workload.close();
   await deprive(trial, 'removed_folder', ['n0'], () => trial.boot('n1').backend.replace());
+  // The child of the new worker listens on a port of its own, and also on that of its predecessor, which is a seed.
+  if (trial.history.isNode) for (const usage of trial.history.baseline) usage.descriptors++;
   await trial.together();
 }
 
@@ -77,6 +79,8 @@ export const shortagePlans = {
 
   async short_of_memory(trial) {
     await trial.begin(three, { limits: limits.memory });
+    // The allocator keeps up to 20 MiB after such a flood, and no more after further ones.
+    trial.history.growth_bytes += 24 << 20;
     await trial.round(() => deprive(trial, 'greed', ['n0'], () => Promise.all([enter(trial, 'n0'), commandAll(trial)])));
     assertNoGap(trial);
   },

@@ -4,7 +4,7 @@ import { slowness } from '../../lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
 import { perform } from './seeded.mjs';
-import { limits } from './shortages.mjs';
+import { deprive, limits } from './shortages.mjs';
 import { allBut, allSlots, firstSlots } from './slots.mjs';
 import { keys } from './workload.mjs';
 
@@ -109,6 +109,12 @@ const common = {
       for (const slot of three) workload.scatter(slot);
       await hold(12_000)();
     }));
+  },
+
+  /** A full node must open its connections to the database again. */
+  async short_of_descriptors(trial) {
+    await trial.begin(three, { limits: limits.descriptors });
+    await trial.round(() => deprive(trial, 'crowd', ['n0'], () => outage(trial, hold(500)).then(() => writeAt(trial, 'n0'))));
   },
 
   async blackouts(trial) {
