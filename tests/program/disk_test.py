@@ -147,6 +147,14 @@ class Bans(Disk):
         self.assertEqual(node.stop(), 0)
         self.assertEqual(self.node(**own).admission('ada'), 'revoked')
 
+    def test_a_home_that_cannot_be_written(self):
+        subprocess.run(['mount', '-o', 'remount,ro', self.disk], check=True)
+        node = self.node(port=free_ports(1), XDG_STATE_HOME=str(self.disk))
+        answer = node.api('revoke', user='ada')
+        self.assertEqual((answer['status'], node.admission('ada')), (503, 'revoked'))
+        self.assertIn('Read-only file system', answer['error']['message'])
+        self.assertEqual(node.stop(), 3)
+
 
 if __name__ == '__main__':
     if os.environ.pop('TEST_OWN_MOUNTS', None) is None:

@@ -110,9 +110,12 @@ fs::path new_folder(const fs::path& root, const std::vector<std::string>& marks,
   return root / fmt::format("{}-{}", port, marks.front());
 }
 
-bool is_disk_full(const std::runtime_error& error) {
-  const auto* const cause = dynamic_cast<const std::system_error*>(&error);
-  return cause != nullptr && (cause->code().value() == ENOSPC || cause->code().value() == EDQUOT);
+// Returns the folder that a start without errors would have made. It is empty if this user cannot
+// even look there, because the lists would then refuse to open.
+fs::path unmade_folder(const backend::settings& config, const node_start& start) {
+  const fs::path folder =
+      new_folder(folder_of_backends(), marks_of(config, start), start.clients.port);
+  return ::access(folder.c_str(), F_OK) == 0 || errno == ENOENT ? folder : fs::path();
 }
 
 // Returns the known folder, or else a new one, and leads all marks to it.
@@ -186,10 +189,11 @@ std::string open_state_folder(const settings& config, const node_start& start, c
     // What an earlier start has saved still counts, also on a disk that cannot be written.
     if (folder.empty())
       folder = known_folder(folder_of_backends(), marks_of(config.backend, start));
-    // The lists make the folder when the disk has room again, and the next start marks it.
-    if (folder.empty() && is_disk_full(error))
-      folder =
-          new_folder(folder_of_backends(), marks_of(config.backend, start), start.clients.port);
+    // Calls then say that they are unsaved. The lists make the folder as soon as they can, and the
+    // next start marks it.
+    if (folder.empty() && !config.has_store() &&
+        dynamic_cast<const std::system_error*>(&error) != nullptr)
+      folder = unmade_folder(config.backend, start);
     // A store keeps the lists too.
     if (!config.has_store() || !folder.empty())
       log.warn("revocations will not survive a restart: {}; set cluster_state_dir", error.what());

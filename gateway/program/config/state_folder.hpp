@@ -29,8 +29,9 @@ struct node_start {
 };
 
 /// Makes the folder of the lists, and returns it.
-/// Errors: logs that the lists cannot be saved. The result is then empty, unless the folder is
-/// named or known. Throws std::invalid_argument for a bad file of secrets.
+/// Errors: logs that the lists cannot be saved. The result is then empty if the folder is neither
+/// named nor known, and no later save could make it. Throws std::invalid_argument for a bad file of
+/// secrets.
 [[nodiscard]] std::string open_state_folder(const settings& config, const node_start& start,
                                             const logger& log);
 
