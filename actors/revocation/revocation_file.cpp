@@ -48,7 +48,9 @@ std::vector<std::string> revocation_file::files_with(const std::string& prefix) 
   for (std::filesystem::directory_iterator file(folder_, error); file != std::default_sentinel;
        file.increment(error)) {
     std::string path = folder_ + "/" + file->path().filename().string();
-    if (path.starts_with(prefix)) paths.push_back(std::move(path));
+    if (path.starts_with(prefix) &&
+        path.find_first_not_of("0123456789", prefix.size()) == std::string::npos)
+      paths.push_back(std::move(path));
   }
   if (error && error != std::errc::no_such_file_or_directory)
     throw std::invalid_argument(path_ + ": " + error.message());
@@ -126,6 +128,8 @@ void revocation_file::work(const std::stop_token& stop) {
     const auto entries = std::exchange(part_, {});
     const auto done = std::exchange(part_done_, nullptr);
     lock.unlock();
+    // Without the file, a part would confirm its own entries, while a kill could lose all others.
+    if (done && stamp_ != 0 && file_stamp(path_) == 0) try_save();
     if (done) done(write_part(entries));
     const time_point began = clock::now();
     if (began < due) continue;

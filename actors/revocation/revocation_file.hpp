@@ -40,7 +40,7 @@ class revocation_file {
   [[nodiscard]] bool finish();
 
  private:
-  /// Returns the paths in the folder that begin with `prefix`. Errors: as the constructor.
+  /// Returns the paths in the folder that are `prefix` and a number. Errors: as the constructor.
   [[nodiscard]] std::vector<std::string> files_with(const std::string& prefix) const;
   /// Merges a file into the list, and returns its content. Errors: as the constructor.
   std::string load(const std::string& path);

@@ -61,6 +61,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <unistd.h>
 #include <vector>
 
@@ -159,6 +160,12 @@ std::shared_ptr<gossamer::detail::database> store_of(const config::settings& set
   return store;
 }
 
+void serve_web_files(const std::string& folder, gossamer::server& io, const gossamer::logger& log) {
+  const auto files = io.serve_directory("/", folder);
+  if (!files) throw std::invalid_argument("web_dir " + folder + ": " + files.error().message());
+  log.info("web files={} dir={}", *files, folder);
+}
+
 void serve_admin_ui(const config::settings& settings, gossamer::server& io,
                     const std::optional<gossamer::backend::application>& backend,
                     const gossamer::logger& log) {
@@ -214,15 +221,17 @@ std::vector<config::address> client_addresses(const config::settings& settings,
   return addresses;
 }
 
-gossamer::backend::server_facts backend_facts(const cli::command_line& line,
-                                              const gossamer::options& options,
-                                              std::optional<int> passed_fd) {
-  const auto& settings = line.config.values();
-  const config::node_start start{client_addresses(settings, passed_fd).front(), line.file,
-                                 passed_fd ? options.cluster.control_dir : ""};
+config::node_start start_of(const cli::command_line& line, const gossamer::options& options,
+                            std::optional<int> passed_fd) {
+  return {client_addresses(line.config.values(), passed_fd).front(), line.file,
+          passed_fd ? options.cluster.control_dir : ""};
+}
+
+gossamer::backend::server_facts backend_facts(const gossamer::options& options,
+                                              const std::string& state_folder) {
   return {.body_bytes_max = options.max_http_buffer_size,
           .log = options.log,
-          .state_folder = config::open_state_folder(settings, start, options.log),
+          .state_folder = state_folder,
           .allows_eio3 = options.allow_eio3,
           .has_recovery = options.connection_state_recovery.has_value(),
           .has_default_parser = options.parser == nullptr,
@@ -282,20 +291,17 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
   if (!passed_fd) io.inside().cluster->let_counts_wait();  // Only a shared port needs them soon.
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
+  std::jthread mark_keeper;
   if (settings.app == "backend") {
-    backend.emplace(io, fitted(settings.backend), backend_facts(line, options, passed_fd));
+    const config::node_start start = start_of(line, options, passed_fd);
+    const std::string folder = config::open_state_folder(settings, start, log);
+    mark_keeper = config::keep_marks(settings, start, folder);
+    backend.emplace(io, fitted(settings.backend), backend_facts(options, folder));
     if (!options.cluster.spare_listen.empty()) wait_for_keys(io, *backend);
   } else {
     chat.emplace(io);
   }
-  if (!settings.web_dir.empty()) {
-    const auto files = io.serve_directory("/", settings.web_dir);
-    if (!files) {
-      return fail(bad_configuration,
-                  "web_dir " + settings.web_dir + ": " + files.error().message());
-    }
-    log.info("web files={} dir={}", *files, settings.web_dir);
-  }
+  if (!settings.web_dir.empty()) serve_web_files(settings.web_dir, io, log);
   serve_admin_ui(settings, io, backend, log);
   if (const auto error = listen_ops(effective, io, log)) return fail(cannot_start, *error);
   if (const auto joined = io.cluster().join(); !joined) {  // The log has the details.
@@ -316,6 +322,7 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
   gossamer::line_output::standard_output().write_through(listening);
   signals.wait();
   const auto stopped = io.stop();
+  mark_keeper = {};
   if (backend) backend->finish();
   log.info("stopped clean={}", stopped.clean);
   if (has_other_store) leave_at_once(bad_configuration);

@@ -125,6 +125,12 @@ class Bans(Started):
         self.assertTrue(self.is_banned(config, folder='second', secret='b'))
         self.assertTrue(self.is_banned(config, folder='third', secret='c'))
 
+    def test_follow_a_rotation_after_a_cleaner_has_removed_their_folder(self):
+        with self.backend() as server:
+            server.ask('/api/v1/revoke', 'POST', '{"user":"42"}', authorization=f'Bearer {API_KEY}')
+            (self.folder / 'home/.local').rename(self.folder / 'removed')
+        self.assertTrue(self.is_banned(secret='b'))
+
     def test_follow_an_application_that_changes_its_options(self):
         config = f'--config={self.file("shop.toml", "")}'
         self.ban(config)

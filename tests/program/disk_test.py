@@ -83,6 +83,17 @@ class Bans(Disk):
         self.assertEqual(node.stop(), 0)
         self.assertEqual(self.files(), ['revocations', 'room-revocations'])
 
+    def test_a_call_after_a_cleaner_saves_the_earlier_ones_too(self):
+        node = self.node(self.state)
+        node.api('revoke', user='ada')
+        wait_until(lambda: self.files() == ['revocations'])
+        (self.disk / 'revocations').unlink()
+        self.assertEqual(node.api('revoke', user='bob')['status'], 200)
+        node.stop(signal.SIGKILL)
+        (self.disk / 'revocations.part-1.bak').touch()  # A file with another name is no part.
+        node = self.node(self.state)
+        self.assertEqual([node.admission('ada'), node.admission('bob')], ['revoked', 'revoked'])
+
     def test_a_call_writes_only_its_own_entries(self):
         node = self.node(self.state)
         node.bar_many(20_000)

@@ -3,15 +3,18 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/server/environment.hpp"
 #include "runtime/base/small_file.hpp"
+#include "runtime/base/time.hpp"
 #include "runtime/base/unique_fd.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <condition_variable>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <mutex>
 #include <pwd.h>
 #include <stdexcept>
 #include <sys/file.h>
@@ -134,6 +137,18 @@ fs::path folder_with_marks(const fs::path& root, const std::vector<std::string>&
   return folder;
 }
 
+// A mark that exists stays, because another application may have taken it over.
+void restore_marks(const fs::path& folder, const std::vector<std::string>& marks) {
+  const fs::path links = folder.parent_path() / "marks";
+  std::error_code ignored;
+  for (const std::string& mark : marks) {
+    if (fs::is_symlink(links / mark, ignored) || !fs::exists(folder, ignored)) continue;
+    fs::permissions(folder.parent_path(), fs::perms::owner_all, ignored);
+    fs::create_directory(links, ignored);
+    fs::create_directory_symlink(".." / folder.filename(), links / mark, ignored);
+  }
+}
+
 // The lists are moved, so that a later application on this port does not get them too.
 void move_lists(const fs::path& source, const fs::path& target) {
   struct stat status{};
@@ -189,8 +204,7 @@ std::string open_state_folder(const settings& config, const node_start& start, c
     // What an earlier start has saved still counts, also on a disk that cannot be written.
     if (folder.empty())
       folder = known_folder(folder_of_backends(), marks_of(config.backend, start));
-    // Calls then say that they are unsaved. The lists make the folder as soon as they can, and the
-    // next start marks it.
+    // Calls then say that they are unsaved. The lists make the folder as soon as they can.
     if (folder.empty() && !config.has_store() &&
         dynamic_cast<const std::system_error*>(&error) != nullptr)
       folder = unmade_folder(config.backend, start);
@@ -199,6 +213,21 @@ std::string open_state_folder(const settings& config, const node_start& start, c
       log.warn("revocations will not survive a restart: {}; set cluster_state_dir", error.what());
   }
   return folder;
+}
+
+std::jthread keep_marks(const settings& config, const node_start& start,
+                        const std::string& folder) {
+  if (folder.empty() || fs::path(folder).parent_path() != folder_of_backends()) return {};
+  return std::jthread(
+      [folder, marks = marks_of(config.backend, start)](const std::stop_token& stop) {
+        std::mutex mutex;
+        std::unique_lock lock(mutex);
+        std::condition_variable_any never_notified;
+        for (bool is_last = false; !is_last; restore_marks(folder, marks)) {
+          is_last = never_notified.wait_for(lock, stop, seconds(1),
+                                            [&stop] { return stop.stop_requested(); });
+        }
+      });
 }
 
 }  // namespace gossamer::config

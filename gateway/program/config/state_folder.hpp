@@ -13,6 +13,7 @@
 #include "gossamer/log.hpp"
 
 #include <string>
+#include <thread>
 
 namespace gossamer::config {
 
@@ -34,5 +35,11 @@ struct node_start {
 /// secrets.
 [[nodiscard]] std::string open_state_folder(const settings& config, const node_start& start,
                                             const logger& log);
+
+/// Starts a thread that makes the missing marks of `folder` each second, and once more at its end.
+/// The lists restore a removed folder, but a later start finds it only by its marks. A named folder
+/// needs no thread. Errors: as `open_state_folder`, for the secrets.
+[[nodiscard]] std::jthread keep_marks(const settings& config, const node_start& start,
+                                      const std::string& folder);
 
 }  // namespace gossamer::config
