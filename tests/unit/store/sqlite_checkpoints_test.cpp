@@ -35,9 +35,11 @@ TEST(SqliteCheckpoints, NoOtherConnectionCanCommitDuringACheckpoint) {
     system->xSetSystemCall(system, name, reinterpret_cast<sqlite3_syscall_ptr>(write_beside_rival));
 
   for (int i = 0; i < 12; ++i) {
-    std::uint64_t fence = 1;
-    (void)writer->load("type", std::to_string(i), fence);
-    EXPECT_TRUE(writer->save("type", std::to_string(i), 1, {bytes(std::string(1 << 20, 'x'))}));
+    entity_query query{std::to_string(i), 1};
+    writer->load("type", std::array{&query});
+    query.row = {bytes(std::string(1 << 20, 'x'))};
+    writer->save("type", std::array{&query});
+    EXPECT_FALSE(query.is_refused);
   }
 
   system->xSetSystemCall(system, nullptr, nullptr);
