@@ -141,11 +141,11 @@ TEST_F(OwnSecret, RefusesWhatAnotherUserOwns) {
   expect_refusal(folder + " must be a folder");
 }
 
-TEST_F(OwnSecret, NamesAFileThatIsEmptyOrCannotBeMade) {
+TEST_F(OwnSecret, NamesAFileThatIsTooShortOrCannotBeMade) {
   EXPECT_EQ(own_secret_file(folder).error().text,
             "cannot make the secret file " + file + ": No such file or directory");
   (void)key_of_new_node();
-  std::filesystem::resize_file(file, 0);
+  std::filesystem::resize_file(file, 15);
   expect_refusal(file + ": must have a secret of at least 16 bytes");
 }
 
