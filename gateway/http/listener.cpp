@@ -7,14 +7,19 @@
 #include "gateway/http/lane_server.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/http/tls_filter.hpp"
+#include "runtime/base/aligned_time.hpp"
 
 #include <cerrno>
 #include <fcntl.h>
+#include <filesystem>
 #include <future>
+#include <mutex>
 #include <netinet/in.h>
+#include <set>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <tuple>
 #include <unistd.h>
 #include <utility>
 
@@ -22,6 +27,19 @@ namespace gossamer::http {
 namespace {
 
 constexpr int port_tries_max = 16;
+constexpr seconds file_check_interval{1};
+
+// Has an entry for each socket for clients whose file is lost.
+struct lost_socket_files {
+  std::mutex mutex;
+  std::multiset<const lane*> homes;
+
+  // It is never destroyed, because a static server may stop after the other static objects.
+  static lost_socket_files& of_process() {
+    static auto* const instance = new lost_socket_files;
+    return *instance;
+  }
+};
 
 void set_flag(int fd, int level, int name, int value) {
   static_cast<void>(::setsockopt(fd, level, name, &value, sizeof value));
@@ -86,6 +104,12 @@ result<std::vector<bound_listener>> bind_all(server& owner, lane& home,
 
 }  // namespace
 
+bool has_lost_socket_file(const lane& home) {
+  auto& lost = lost_socket_files::of_process();
+  const std::lock_guard lock(lost.mutex);
+  return lost.homes.contains(&home);
+}
+
 result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
                                                    const listen_options& settings) {
   if (settings.fd) {
@@ -132,7 +156,12 @@ result<endpoint> listener::bind(const socket_address& address, const listen_opti
 result<endpoint> listener::bind_now(const socket_address& address, const listen_options& settings) {
   const bool is_unix = address.family() == AF_UNIX;
   if (is_unix) {
-    unix_path_ = settings.address.substr(settings.address.find(':') + 1);
+    const std::string path = settings.address.substr(settings.address.find(':') + 1);
+    std::error_code error;
+    unix_path_ = std::filesystem::absolute(path, error);
+    if (error) unix_path_ = path;
+    backlog_ = settings.backlog;
+    is_unix_ = true;
     remove_stale_socket(address, unix_path_);
   }
   bound_fd_ = unique_fd(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -157,7 +186,15 @@ result<endpoint> listener::adopt(int fd, std::function<unsigned()> ticks_for_oth
   if (::fcntl(fd, F_SETFD, FD_CLOEXEC) != 0) return last_error();
   bound_fd_ = unique_fd(fd);
   ticks_for_others_ = std::move(ticks_for_others);
-  return bound_endpoint(fd);
+  is_adopted_ = true;
+  const endpoint local_address = bound_endpoint(fd);
+  // The file of an inherited socket may lie outside of what this process can see.
+  if (const std::string& text = local_address.address; text.starts_with("unix:/")) {
+    const std::string path = text.substr(text.find('/'));
+    if (::stat(path.c_str(), &unix_file_) == 0) unix_path_ = path;
+    is_unix_ = true;
+  }
+  return local_address;
 }
 
 // fchmod() limits the mode before bind() makes the file, so that the file never allows more than
@@ -170,20 +207,83 @@ error_code listener::bind_to(const socket_address& address, std::optional<unsign
     return error;
   }
   if (unix_path_.empty()) return {};
-  struct stat file_status{};
-  if (::stat(unix_path_.c_str(), &file_status) != 0) return last_error();
-  unix_device_ = file_status.st_dev;
-  unix_inode_ = file_status.st_ino;
+  if (::stat(unix_path_.c_str(), &unix_file_) != 0) return last_error();
   if (mode && ::chmod(unix_path_.c_str(), *mode) != 0) return last_error();
+  if (mode) unix_file_.st_mode = *mode;
   return {};
+}
+
+// Also notes the file's mode and owner, which the operator may have changed. A file that this
+// process may not look at counts as present.
+bool listener::has_file() {
+  struct stat found{};
+  if (::stat(unix_path_.c_str(), &found) != 0) return errno != ENOENT && errno != ENOTDIR;
+  if (found.st_dev != unix_file_.st_dev || found.st_ino != unix_file_.st_ino) return false;
+  unix_file_ = found;
+  return true;
+}
+
+// Binds a new socket, whose file gets the mode and owner of the lost one. Returns the cause and the
+// remedy of a failure, or an empty text.
+std::string listener::restore_file() {
+  if (is_adopted_) return "the socket is inherited; restart its socket unit and the service";
+  const std::string path = unix_path_;
+  const struct stat lost_file = unix_file_;
+  auto address = parse_address("unix:" + path, 0);
+  // A path that was given as a relative one may fit into an address only in that form.
+  if (std::error_code ignored; !address)
+    address = parse_address("unix:" + std::filesystem::relative(path, ignored).string(), 0);
+  if (!address) return "the path is too long; restart the server";
+  bound_fd_ = unique_fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  error_code error = bound_fd_ ? bind_to(*address, lost_file.st_mode & ACCESSPERMS) : last_error();
+  if (!error) {
+    std::ignore = ::lchown(path.c_str(), lost_file.st_uid, lost_file.st_gid);
+    if (::listen(bound_fd_.get(), backlog_) != 0) error = last_error();
+  }
+  if (!error) {
+    loop_.close();
+    accept();
+    return {};
+  }
+  remove_unix_path();
+  bound_fd_ = unique_fd();
+  unix_path_ = path;
+  unix_file_ = lost_file;
+  if (error == boost::system::errc::address_in_use)
+    return "another file has its name; remove that file, or stop this server";
+  return error.message() + "; make its folder, and let this user write there";
+}
+
+void listener::on_timer(time_point now) {
+  home_.arm(*this, next_multiple(now, file_check_interval));
+  if (unix_path_.empty() || has_file()) return set_lost(false);
+  const logger& log = owner_.options().log;
+  const std::string problem = restore_file();
+  if (problem.empty()) {
+    log.warn("socket file was removed, and is made again path={}", unix_path_);
+  } else if (!is_lost_) {
+    log.error("socket file is gone, so nobody can connect path={} reason={}", unix_path_, problem);
+  }
+  set_lost(!problem.empty());
+}
+
+void listener::set_lost(bool is_lost) {
+  if (std::exchange(is_lost_, is_lost) == is_lost || !serves_clients_) return;
+  auto& lost = lost_socket_files::of_process();
+  const std::lock_guard lock(lost.mutex);
+  if (is_lost) {
+    lost.homes.insert(&home_);
+  } else {
+    lost.homes.erase(lost.homes.find(&home_));
+  }
 }
 
 // Removes the file of a Unix socket, unless another server has replaced it in the meantime.
 void listener::remove_unix_path() {
   const std::string path = std::exchange(unix_path_, {});
   struct stat file_status{};
-  if (path.empty() || ::lstat(path.c_str(), &file_status) != 0) return;
-  if (file_status.st_dev == unix_device_ && file_status.st_ino == unix_inode_)
+  if (path.empty() || is_adopted_ || ::lstat(path.c_str(), &file_status) != 0) return;
+  if (file_status.st_dev == unix_file_.st_dev && file_status.st_ino == unix_file_.st_ino)
     ::unlink(path.c_str());
 }
 
@@ -192,8 +292,11 @@ void listener::accept() {
   if (!outcome) owner_.options().log.error("listener failed reason={}", outcome.error().message());
 }
 
-result<void> listener::start() {
-  const auto outcome = home_.post([this] {
+result<void> listener::start(bool keeps_file) {
+  // The servers for operators run on the service lane.
+  serves_clients_ = !owner_.options().on_service_lane;
+  const auto outcome = home_.post([this, keeps_file] {
+    if (keeps_file && is_unix_) home_.arm(*this, file_check_interval);
     if (!bind_again_) return accept();
     attempts_.emplace(home_, bind_again_);
   });
@@ -213,6 +316,8 @@ void listener::stop() {
 
 void listener::close() {
   attempts_.reset();
+  cancel();
+  set_lost(false);
   loop_.close();
   bound_fd_ = unique_fd();
   remove_unix_path();

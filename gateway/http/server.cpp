@@ -60,7 +60,7 @@ result<endpoint> server::listen(const listen_options& settings) {
   auto bindings = bind_listeners(*this, lanes_.service(), settings);
   if (!bindings) return bindings.error();
   for (const auto& binding : *bindings) {
-    const auto outcome = binding.instance->start();
+    const auto outcome = binding.instance->start(/*keeps_file=*/true);
     if (outcome) continue;
     for (const auto& other_binding : *bindings) other_binding.instance->stop();
     return outcome.error();

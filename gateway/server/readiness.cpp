@@ -3,6 +3,7 @@
 // once.
 #include "gateway/server/readiness.hpp"
 
+#include "gateway/http/listener.hpp"
 #include "gateway/server/signal_wakes.hpp"
 #include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_metadata.hpp"
@@ -50,6 +51,7 @@ bool readiness::awaits_members() const {
 std::string readiness::own_obstacle() const {
   if (is_stopping()) return "the server stops";
   if (!serves_) return "the server does not listen yet";
+  if (http::has_lost_socket_file(lanes_.service())) return "the file of a Unix socket is gone";
   if (const auto view = cluster_.view()) {
     if (!view->stay_out_reason.empty()) return view->stay_out_reason;
     if (view->has_lost_address) return "the machine has lost the node's address";

@@ -9,7 +9,8 @@ import signal
 import socket
 import unittest
 
-from program import POLLING, Case, Running, open_session, run, use_own_network
+from program import POLLING, Case, Process, Running, open_session, run, use_own_network, wait_until
+from program import path as program_path
 
 
 class Addresses(Case):
@@ -55,6 +56,52 @@ class Operators(Case):
             self.assertNotEqual(server.ask('/metrics')[0].status, 200)
             self.assertEqual(server.stop(), 0)
         self.assertFalse(path.exists())
+
+    def test_removed_socket_files_are_made_again_with_their_modes(self):
+        clients, ops = self.folder / 'clients', self.folder / 'ops'
+        with Running('--listen', f'unix:{clients}', '--ops-listen', f'unix:{ops}') as server:
+            modes = [path.stat().st_mode for path in (clients, ops)]
+            for path in (clients, ops):
+                path.unlink()
+            server.wait_for(lambda: ''.join(server.lines).count('is made again') == 2, 'new files')
+            self.assertEqual([path.stat().st_mode for path in (clients, ops)], modes)
+            self.assertTrue(self.ask(clients, POLLING).startswith('HTTP/1.1 200 '))
+            self.assertTrue(self.ask(ops, '/readyz').startswith('HTTP/1.1 200 '))
+            self.assertEqual(server.stop(), 0)
+        self.assertFalse(clients.exists() or ops.exists())
+
+    def test_server_is_unready_while_its_socket_file_cannot_be_made(self):
+        folder, ops = self.folder / 'run', self.folder / 'ops'
+        clients = folder / 'clients'
+        folder.mkdir()
+        with Running('--listen', f'unix:{clients}', '--ops-listen', f'unix:{ops}') as server:
+            folder.rename(self.folder / 'old')
+            wait_until(lambda: 'the file of a Unix socket is gone' in self.ask(ops, '/readyz'))
+            server.wait_for(lambda: 'make its folder' in ''.join(server.lines), 'the remedy')
+            self.assertFalse(folder.exists())
+            folder.mkdir()
+            wait_until(lambda: self.ask(ops, '/readyz').startswith('HTTP/1.1 200 '))
+            self.assertTrue(self.ask(clients, POLLING).startswith('HTTP/1.1 200 '))
+
+            pathlib.Path(self.file('other', 'foreign')).rename(clients)
+            server.wait_for(lambda: 'another file has its name' in ''.join(server.lines), 'the cause')
+            wait_until(lambda: self.ask(ops, '/readyz').startswith('HTTP/1.1 503 '))
+            self.assertEqual(server.stop(), 0)
+        self.assertEqual(clients.read_text(encoding='utf-8'), 'foreign')
+
+    def test_server_is_unready_without_the_file_of_an_inherited_socket(self):
+        clients, ops = self.folder / 'clients', self.folder / 'ops'
+        with socket.socket(socket.AF_UNIX) as inherited:
+            inherited.bind(str(clients))
+            inherited.listen()
+            command = ['sh', '-c', 'exec "$@" 3<&0', 'sh', program_path(), '--ops-listen', f'unix:{ops}']
+            with Process(command, {'LISTEN_FDS': '1'}, stdin=inherited) as server:
+                server.wait_for(lambda: 'listening unix:' in ''.join(server.printed), 'address')
+                clients.unlink()
+                server.wait_for(lambda: 'restart its socket unit' in ''.join(server.lines), 'the remedy')
+                wait_until(lambda: self.ask(ops, '/readyz').startswith('HTTP/1.1 503 '))
+                self.assertFalse(clients.exists())
+                self.assertEqual(server.stop(), 0)
 
     def test_may_have_no_address(self):
         with Running('--listen', '127.0.0.1:0', '--ops-listen', '') as server:
