@@ -149,3 +149,17 @@ it('a replacement and a successor get the slots of their predecessors', () => {
   const effects = [pass(3), crash(2), pass(3), reload(), pass(3)].flatMap((input) => input(supervisor) ?? []);
   assert.deepEqual(effects.filter(({ type }) => type === 'fork').map(({ slot }) => slot), [0, 1, 1, 0, 1]);
 });
+
+it('failing workers are replaced as long as the disk is full', () => {
+  let isFull = true;
+  const supervisor = new Supervisor({ min: 1, max: 1 }, { isDiskFull: () => isFull });
+  const fail = () => {
+    crash(...supervisor.workers.keys())(supervisor);
+    return textOf(pass(31, { [nextId++]: deaf })(supervisor));
+  };
+  let nextId = 2;
+  pass(4)(supervisor);
+  for (let id = 2; id < 20; id++) assert.equal(fail(), `fork ${id}`);
+  isFull = false;
+  assert.match(fail(), /^exit 1/);
+});

@@ -5,6 +5,7 @@
 #include "gateway/cluster/secret.hpp"
 #include "gateway/control/socket_path.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
+#include "runtime/base/random.hpp"
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/lanes/socket_address.hpp"
@@ -15,6 +16,7 @@
 #include <fmt/format.h>
 #include <stdexcept>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <thread>
 
@@ -33,10 +35,8 @@ T value_or_throw(config::checked<T> outcome) {
   return std::get<T>(std::move(outcome));
 }
 
-std::string secret_file_in(const fs::path& folder, std::string_view known_secret) {
-  const auto file = detail::own_secret_file(folder.string(), known_secret);
-  if (!file) throw std::runtime_error(file.error().text);
-  return *file;
+bool means_full_disk(const error_code& error) {
+  return error.value() == ENOSPC || error.value() == EDQUOT;
 }
 
 unique_fd open_locked(const fs::path& path, int flags, int lock) {
@@ -63,26 +63,44 @@ unique_fd lock_ports_from(std::uint16_t first_port) {
   return lock;
 }
 
-/// Removes the file or folder if nobody has locked it.
-bool remove_if_unused(const fs::path& path) {
-  const unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return false;
-  std::error_code ignored;
-  fs::remove_all(path, ignored);
-  return true;
-}
-
-/// Writes a file so that other processes see its whole content, or no file. The file stays locked
-/// while the returned descriptor is open.
-unique_fd publish_file(const fs::path& path, std::string_view content) {
-  auto file = write_file(path, content, {.is_private = true, .is_locked = true});
-  if (file) return std::move(*file);
-  throw std::runtime_error(
-      fmt::format("cannot write {}: {}", path.string(), file.error().message()));
-}
-
+/// A link to a file of an ended member counts as missing. While that member is a zombie, the error
+/// is EACCES.
 bool is_missing(const fs::path& path) {
-  return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+  std::error_code ignored;
+  return ::access(path.c_str(), F_OK) != 0 && (errno == ENOENT || fs::is_symlink(path, ignored));
+}
+
+bool is_unlocked(const fs::path& path) {
+  const unique_fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  return file && ::flock(file.get(), LOCK_EX | LOCK_NB) == 0;
+}
+
+/// Removes the file or folder if nobody has locked it, or if it is a link whose member has ended.
+bool remove_if_unused(const fs::path& path) {
+  std::error_code ignored;
+  const unique_fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  const bool is_unused = file ? ::flock(file.get(), LOCK_EX | LOCK_NB) == 0
+                              : fs::is_symlink(path, ignored) && is_missing(path);
+  if (is_unused) fs::remove_all(path, ignored);
+  return is_unused;
+}
+
+/// Returns a locked file in memory, or no descriptor. Only this user can open it through /proc.
+unique_fd file_in_memory(std::string_view content) {
+  unique_fd file(::memfd_create("gossamer-group", MFD_CLOEXEC));
+  const bool is_made = file &&
+                       ::write(file.get(), content.data(), content.size()) == std::ssize(content) &&
+                       ::flock(file.get(), LOCK_EX) == 0;
+  return is_made ? std::move(file) : unique_fd();
+}
+
+/// Replaces `path` in one step with a link to the open file.
+bool link_to_descriptor(const fs::path& path, int fd) {
+  const std::string draft = draft_prefix(path) + std::to_string(::getpid());
+  const std::string target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
+  (void)::unlink(draft.c_str());
+  return ::symlink(target.c_str(), draft.c_str()) == 0 &&
+         ::rename(draft.c_str(), path.c_str()) == 0;
 }
 
 /// Makes the folder, and returns false unless it is private to this user. Another user may have
@@ -127,7 +145,12 @@ worker_group::worker_group(fs::path folder, std::string application, std::string
   make_private_folder(folder_.parent_path());
   start_lock_ = open_locked(folder_.parent_path() / "lock", O_RDWR | O_CREAT, LOCK_EX);
   for (const auto& entry : fs::directory_iterator(folder_.parent_path())) {
-    if (entry.is_directory()) remove_if_unused(entry);
+    if (entry.is_directory() && entry.path() != folder_) remove_if_unused(entry);
+  }
+  // The group's own folder is only emptied, because a full disk may have no block for a new one.
+  if (std::error_code ignored; is_unlocked(folder_)) {
+    for (const auto& entry : fs::directory_iterator(folder_, ignored))
+      fs::remove_all(entry, ignored);
   }
   fs::create_directory(folder_);
   folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
@@ -167,15 +190,47 @@ void worker_group::read_members() {
   }
 }
 
+// Writes a file so that other processes see its whole content, or no file. The file stays locked
+// while the returned descriptor is open. A file in memory stays open and locked to the end, so that
+// no link leads to a reused descriptor. The content for one name never changes.
+unique_fd worker_group::publish(const fs::path& path, std::string_view content) {
+  auto file = write_file(path, content, {.is_private = true, .is_locked = true});
+  if (file) return std::move(*file);
+  if (means_full_disk(file.error())) {
+    unique_fd& copy = files_in_memory_[path.filename().string()];
+    if (!copy) copy = file_in_memory(content);
+    if (copy && link_to_descriptor(path, copy.get())) return {};
+  }
+  throw std::runtime_error(
+      fmt::format("cannot write {}: {}", path.string(), file.error().message()));
+}
+
+void worker_group::take_secret(cluster_options& options) {
+  const fs::path path = folder_ / "secret";
+  if (!fs::is_symlink(path)) {
+    const auto file = detail::own_secret_file(folder_.string(), /*known_secret=*/{});
+    if (!file && !means_full_disk(file.error().code)) throw std::runtime_error(file.error().text);
+  }
+  // While members run, a new secret would split the group, so the start fails instead.
+  if (seeds_.empty() && is_missing(path)) {
+    kernel_random random;
+    publish(path, fmt::format("{:016x}{:016x}{:016x}{:016x}\n", random.next(), random.next(),
+                              random.next(), random.next()));
+  }
+  const auto secret = detail::read_secret(path);
+  if (!secret) throw std::runtime_error(secret.error().text);
+  secret_ = *secret + "\n";
+  options.secret = *secret;
+  options.secret_file.clear();
+}
+
 void worker_group::configure(cluster_options& options, bool only_emits) {
   const std::string_view mark = only_emits ? "-job-" : "-";
   options.join.insert(options.join.end(), seeds_.begin(), seeds_.end());
   if (options.listen.empty()) {
     options.listen = "127.0.0.1:0";
     options.advertise = "auto";
-    options.secret.clear();
-    options.secret_file = secret_file_in(folder_, /*known_secret=*/{});
-    secret_ = read_text_file(options.secret_file);
+    take_secret(options);
   }
   membership::address own_address = *net::parse_host_and_port(options.listen)->endpoint;
   if (own_address.port == 0) {
@@ -216,9 +271,11 @@ void worker_group::announce(const std::string& address) {
 
 // The member's file is written last, because a new worker that finds it then reads the secret.
 void worker_group::write_files() {
-  if (!secret_.empty() && lacks_secret()) (void)secret_file_in(folder_, secret_);
-  if (!description_.empty()) publish_file(folder_ / "about", description_);
-  member_lock_ = publish_file(member_path(), address_ + " " + application_);
+  if (!secret_.empty() && lacks_secret()) publish(folder_ / "secret", secret_);
+  const auto about = read_small_file(folder_ / "about", text_file_bytes_max);
+  if (!description_.empty() && (!about || *about != description_))
+    publish(folder_ / "about", description_);
+  member_lock_ = publish(member_path(), address_ + " " + application_);
 }
 
 void worker_group::repair(const logger& log) {

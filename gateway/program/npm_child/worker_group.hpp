@@ -13,6 +13,9 @@
 // worker waits until they are back. While PARENT cannot be made or trusted, new workers look in
 // /dev/shm, so the members write their files there.
 //
+// On a full disk, a member keeps a file in its memory, and the folder gets a link to it in /proc.
+// Such a link needs no block. It ends with the member, and another member then writes the file.
+//
 // Runs on: the main thread.
 // Errors: throws std::runtime_error with a sentence for the operator.
 #pragma once
@@ -21,6 +24,7 @@
 #include "runtime/base/unique_fd.hpp"
 
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -44,6 +48,8 @@ class worker_group {
 
  private:
   void read_members();
+  void take_secret(cluster_options& options);
+  unique_fd publish(const std::filesystem::path& path, std::string_view content);
   void write_files();
   [[nodiscard]] bool lacks_secret() const;
   [[nodiscard]] std::filesystem::path member_path() const;
@@ -59,6 +65,7 @@ class worker_group {
   unique_fd port_lock_;  // It is held from the search for a free port until that port is bound.
   unique_fd folder_lock_;
   unique_fd member_lock_;
+  std::map<std::string, unique_fd> files_in_memory_;  // The key is the file's name.
   std::vector<std::string> seeds_;
 };
 

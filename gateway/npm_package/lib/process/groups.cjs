@@ -17,6 +17,8 @@ const cluster = /** @type {import('node:cluster').Cluster} */ (/** @type {unknow
  */
 
 const { isWorker } = cluster;
+/** An upper bound for the files and folders that the start of a worker makes. A failed start frees some of them again. */
+const inodesPerWorker = 16;
 let hasAgent = false;
 const noteRun = () => { hasAgent = true; };
 /** True in a worker of `gossamer run`. */
@@ -81,6 +83,16 @@ function privateFolder() {
   }
   throw withCode('no_common_folder',
     new Error(`socket.io-gossamer: the workers need a common folder; set TMPDIR: ${problems.join('; ')}`));
+}
+
+/** True if the disk of the groups has no free block or no free inode. Some file systems count neither. */
+function isDiskFull() {
+  try {
+    const { blocks, bavail, files, ffree } = fs.statfsSync(privateFolder());
+    return (blocks > 0 && bavail === 0) || (files > 0 && ffree < inodesPerWorker);
+  } catch {
+    return false;
+  }
 }
 
 /** @param {unknown} identity */
@@ -184,6 +196,7 @@ exports.groupToServe = groupToServe;
 exports.hasCluster = hasCluster;
 exports.hasMembers = hasMembers;
 exports.identityOf = identityOf;
+exports.isDiskFull = isDiskFull;
 exports.isUnderRun = isUnderRun;
 exports.isWorker = isWorker;
 exports.mayHavePeers = mayHavePeers;

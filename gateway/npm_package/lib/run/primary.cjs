@@ -15,7 +15,7 @@ const { Supervisor } = require('./supervisor.cjs');
 const { closeSurplusConnections, closeUnansweredConnections } = require('./unanswered_connections.cjs');
 const { explainCount, workerRange } = require('./worker_count.cjs');
 const { findProgram } = require('../child/program.cjs');
-const { cluster, hasCluster } = require('../process/groups.cjs');
+const { cluster, hasCluster, isDiskFull } = require('../process/groups.cjs');
 const { keysDrainMs, spreadMs, stopMs } = require('../base/timeouts.cjs');
 const { counted } = require('../base/warnings.cjs');
 
@@ -62,7 +62,7 @@ class Primary {
     this.#options = options;
     this.#folder = workingFolder(options.script);
     const range = workerRange(this.#obstacle ? { workerCount: 1 } : options, usableCores(), process.env);
-    this.#supervisor = new Supervisor(range, options);
+    this.#supervisor = new Supervisor(range, { ...options, isDiskFull });
     this.#isAlone = range.min === 1;
     this.#workerRange = range;
     closeSurplusConnections();

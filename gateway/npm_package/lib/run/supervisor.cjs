@@ -77,7 +77,8 @@ class Supervisor {
 
   /**
    * @param {{ min: number, max: number }} workerRange A generation has `max` workers only if its first one expects peers.
-   * @param {{ waitsForReady?: boolean, stopsFirst?: boolean }} [options]
+   * @param {{ waitsForReady?: boolean, stopsFirst?: boolean, isDiskFull?: () => boolean }} [options] While the disk is full,
+   *   workers are replaced however often they fail, because they may start once there is room.
    */
   constructor(workerRange, options = {}) {
     this.#workerRange = workerRange;
@@ -246,7 +247,7 @@ class Supervisor {
   /** @type {(worker: Worker, text: string) => void} */
   #replace(worker, text) {
     const crashCount = worker.state === 'serving' && this.#now - worker.since >= stableMs ? 1 : worker.crashCount + 1;
-    const isHopeless = worker.state === 'starting' && crashCount > crashesMax && !this.#start;
+    const isHopeless = worker.state === 'starting' && crashCount > crashesMax && !this.#start && !this.#options.isDiskFull?.();
     if (isHopeless && this.workersIn('serving', 'retiring').length === 0) return this.#giveUp(text);
     const delayMs = Math.min(restartMsMin * 2 ** (crashCount - 1), restartMsMax);
     this.#restarts.push({ at: this.#now + delayMs, slot: worker.slot, crashCount });
