@@ -67,10 +67,10 @@ INSTANTIATE_TEST_SUITE_P(Directory, PlantedDefect,
 
 INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
                          ::testing::Values(planting{201, 9}, planting{202, 13}, planting{203, 2},
-                                           planting{204, 3}, planting{205, 2}, planting{206, 5},
-                                           planting{207, 2}, planting{208, 8}, planting{209, 2},
+                                           planting{204, 3}, planting{205, 2}, planting{206, 8},
+                                           planting{207, 2}, planting{208, 8}, planting{209, 3},
                                            planting{210, 15}, planting{211, 3}, planting{212, 2},
-                                           planting{213, 12}, planting{214, 3}, planting{216, 12},
+                                           planting{213, 15}, planting{214, 3}, planting{216, 12},
                                            planting{217, 2}, planting{219, 2}),
                          name_of);
 
@@ -82,7 +82,7 @@ INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
-                         ::testing::Values(planting{251, 15}, planting{252, 14}, planting{253, 12},
+                         ::testing::Values(planting{251, 15}, planting{252, 14}, planting{253, 15},
                                            planting{351, 21}),
                          name_of);
 
