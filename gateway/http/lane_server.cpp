@@ -52,8 +52,9 @@ void lane_server::begin(detached_connection&& detached, std::unique_ptr<tls_filt
 // Starts a connection that sends a PROXY header before TLS and HTTP.
 void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> tls,
                                 std::shared_ptr<const void> surplus) {
+  const milliseconds header_time = head_time(surplus != nullptr);
   proxy_protocol::handlers handlers;
-  handlers.make_next = [this, &client, surplus] {
+  handlers.make_next = [this, &client, surplus = std::move(surplus)] {
     return std::make_unique<http_protocol>(client, *this, surplus);
   };
   handlers.on_refused = [this, &client] {
@@ -64,9 +65,8 @@ void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> 
         "must send one",
         client.peer().ip());
   };
-  client.become(std::make_unique<proxy_protocol>(client, head_time(surplus != nullptr),
-                                                 std::move(tls), std::move(handlers),
-                                                 options_.skips_proxy_header));
+  client.become(std::make_unique<proxy_protocol>(client, header_time, std::move(tls),
+                                                 std::move(handlers), options_.skips_proxy_header));
 }
 
 void lane_server::turn_away(detached_connection&& detached) {

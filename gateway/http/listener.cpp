@@ -187,7 +187,7 @@ result<endpoint> listener::adopt(int fd, std::function<unsigned()> ticks_for_oth
   bound_fd_ = unique_fd(fd);
   ticks_for_others_ = std::move(ticks_for_others);
   is_adopted_ = true;
-  const endpoint local_address = bound_endpoint(fd);
+  endpoint local_address = bound_endpoint(fd);
   // The file of an inherited socket may lie outside of what this process can see.
   if (const std::string& text = local_address.address; text.starts_with("unix:/")) {
     const std::string path = text.substr(text.find('/'));

@@ -10,7 +10,7 @@
 namespace gossamer::detail {
 namespace {
 
-class JoinLog : public ::testing::Test {
+class JoinLog : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  public:
   using room_strings = std::vector<std::string>;
 
