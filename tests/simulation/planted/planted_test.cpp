@@ -91,7 +91,7 @@ INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Affinity, PlantedDefect,
-                         ::testing::Values(planting{501, 3}, planting{502, 1}, planting{503, 3},
+                         ::testing::Values(planting{501, 244}, planting{502, 1}, planting{503, 3},
                                            planting{504, 1}),
                          name_of);
 

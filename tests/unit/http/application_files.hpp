@@ -3,9 +3,10 @@
 
 #include "runtime/base/unique_fd.hpp"
 
+#include <gtest/gtest.h>
+
 #include <cstdint>
 #include <fcntl.h>
-#include <gtest/gtest.h>
 #include <sys/resource.h>
 #include <utility>
 #include <vector>
