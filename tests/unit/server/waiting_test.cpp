@@ -210,13 +210,14 @@ TEST_F(Waiting, AStopWaitsForWhatBlocksAndLeavesNothing) {
   std::promise<void> go;
   const auto gone = go.get_future().share();
   std::latch all_run(4);
+  std::atomic<int> begun{0};
   std::atomic<int> ran{0};
   std::atomic<int> continued{0};
   const auto token = std::make_shared<int>();
   io.on("work", [&, token]() -> task<> {
     const auto held = token;
     co_await io.blocking([&] {
-      all_run.count_down();
+      if (++begun <= 4) all_run.count_down();
       gone.wait();
       ++ran;
     });
