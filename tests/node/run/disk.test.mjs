@@ -35,6 +35,7 @@ for (const workerCount of [1, 2]) {
 
     process.kill(site.workers[0], 'SIGKILL');
     await site.app.waitFor(() => site.app.output.match(/^up \d+/gm).length > workerCount, 'a replacement');
+    site.url = site.app.output.match(/(?<=^listening )\S+/gm).at(-1); // The port 0 is chosen anew once no worker has it.
     await assertOneGroup(site, workerCount);
 
     const oldWorkers = childrenOf(site.app.pid);
