@@ -114,9 +114,10 @@ caf::node_id named_actors::begin(const node_id& member, const caf::node_id& syst
 
 void named_actors::hear(const node_id& member, std::vector<named_actor> names) {
   const std::unique_lock lock(mutex_);
-  for (const named_actor& update : names) {
-    names_.hear(member, update);
-    notify(update.name);
+  for (named_actor& update : names) {
+    const std::string name = update.name;
+    names_.hear(member, std::move(update));
+    notify(name);
   }
 }
 

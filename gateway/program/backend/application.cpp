@@ -8,6 +8,7 @@
 #include "gateway/program/backend/removals.hpp"
 #include "gateway/program/backend/room_presence.hpp"
 #include "gateway/tokens/key_store.hpp"
+#include "gossamer/cluster.hpp"
 
 namespace gossamer::backend {
 namespace {
