@@ -36,8 +36,8 @@ export async function removedFolder(trial) {
   // The history has no boot for the replacement, so the clients leave first.
   trial.workload.close();
   await deprive(trial, 'removed_folder', ['n0'], () => trial.boot('n1').backend.replace());
-  // The child of the new worker listens on a port of its own, and also on that of its predecessor, which is a seed.
-  if (trial.history.isNode) for (const usage of trial.history.baseline) usage.descriptors++;
+  // The replacement listens on a port of its own, and also on that of its predecessor, which is a seed.
+  for (const usage of trial.history.baseline) usage.descriptors++;
   await trial.together();
 }
 
