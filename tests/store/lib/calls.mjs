@@ -111,8 +111,14 @@ export const read = async (node, name, fields) => valuesOf(await succeeds(node, 
 export const ask = (client, ...sent) => client.timeout(patience_ms).emitWithAck(...sent);
 /** Appends a line to the documents 0, 1, ..., with many callers at once. Resolves to the number of calls that have succeeded. */
 export async function fill(editor, line, callerCount, callsEach) {
-  const counts = await Promise.all(range(callerCount).map((i) => ask(editor, 'fill', i * callsEach, callsEach, line)));
-  return counts.reduce((sum, count) => sum + count);
+  const step = 10; // Each ack covers only a few calls, so a slow machine does not time it out.
+  let total = 0;
+  for (let done = 0; done < callsEach; done += step) {
+    const count = Math.min(step, callsEach - done);
+    const counts = await Promise.all(range(callerCount).map((i) => ask(editor, 'fill', i * callsEach + done, count, line)));
+    total += counts.reduce((sum, answered) => sum + answered);
+  }
+  return total;
 }
 export const said = (client) => argumentsOf(client, 'said');
 export const resets = (client) => argumentsOf(client, 'gossamer:reset');
