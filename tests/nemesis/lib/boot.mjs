@@ -72,11 +72,16 @@ export function environmentOf({ boot, controlFolder }, history, addressOf) {
   };
 }
 
-/** The files of the database are not counted, because each thread of the store opens them at its first call. */
+/**
+ * Names what each descriptor is, so that the history shows which one has leaked. A TCP socket gets its addresses and its state.
+ * The files of the database are left out, because each thread of the store opens them at its first call.
+ */
 export async function descriptorsOf(pid) {
   const folder = `/proc/${pid}/fd`;
   const targets = await Promise.all(readdirSync(folder).map((fd) => readlink(path.join(folder, fd)).catch(() => null)));
-  return targets.filter((target) => target && !target.includes('.sqlite')).length;
+  const rows = readFileSync(`/proc/${pid}/net/tcp`, 'utf8').split('\n').map((row) => row.trim().split(/ +/));
+  const connections = new Map(rows.map((fields) => [`socket:[${fields[9]}]`, `tcp ${fields.slice(1, 4).join(' ')}`]));
+  return targets.filter((target) => target && !target.includes('.sqlite')).map((target) => connections.get(target) ?? target);
 }
 
 /** A subclass starts the `process`, and sets `opsPort`, the `memberName` and the promise `ended`. */
@@ -124,10 +129,11 @@ export class Node {
   }
 
   async usage() {
-    const descriptors = await descriptorsOf(this.pid);
+    const files = await descriptorsOf(this.pid);
     const metric = await this.metrics();
     return {
-      descriptors: descriptors - metric('link_open'),
+      files,
+      descriptors: files.length - metric('link_open'),
       memory_bytes: 1024 * Number(/RssAnon:\s*(\d+)/.exec(this.#read('status'))[1]),
       queued_bytes: metric('link_queued_bytes'),
       sockets: metric('sockets'),

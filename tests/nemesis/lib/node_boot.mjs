@@ -96,10 +96,10 @@ class Application extends Node {
 
   /** The memory is only that of the child, because the size of Node's heap depends on its garbage collector. */
   async usage() {
-    const descriptors = await descriptorsOf(this.#workerPid);
+    const workerFiles = await descriptorsOf(this.#workerPid);
     const ofChild = await super.usage();
     const sockets = Number.parseInt((await request(this.port, '/sockets')).body);
-    return { ...ofChild, descriptors: ofChild.descriptors + descriptors, sockets: ofChild.sockets + sockets };
+    return { ...ofChild, workerFiles, descriptors: ofChild.descriptors + workerFiles.length, sockets: ofChild.sockets + sockets };
   }
 
   signal(how) {
