@@ -79,7 +79,7 @@ include(cmake/gossamer_library.cmake)
 include(cmake/gossamer_allocator.cmake)
 
 foreach(folder
-    runtime/base runtime/membership runtime/directory runtime/cluster runtime/recovery runtime/presence runtime/revocation
+    runtime/base runtime/membership runtime/directory runtime/quorum runtime/cluster runtime/recovery runtime/presence runtime/revocation
     runtime/shards runtime/entities runtime/history runtime/affinity
     runtime/lanes runtime/net runtime/discovery runtime/links runtime/node runtime/redis
     actors/socketio actors/rooms actors

@@ -76,7 +76,15 @@ recent_cycles& cycles() {
   return instance;
 }
 
+// The name of the file is the cause.
+constexpr boost::source_location no_majority_at("this node reaches no majority of the hosts", 0,
+                                                "call");
+constexpr boost::source_location owner_absent_at("only an absent host may have its state", 0,
+                                                 "call");
+
 std::string message_of(const error_code& error) {
+  if (&error.location() == &no_majority_at || &error.location() == &owner_absent_at)
+    return error.message() + ": " + error.location().file_name();
   if (error != errc::call_cycle) return error.message();
   const std::lock_guard lock(cycles().mutex);
   for (const auto& cycle : cycles().slots) {
@@ -106,6 +114,14 @@ error_code detail::partly_sent() noexcept {
 
 bool was_partly_sent(const error_code& error) noexcept {
   return error.has_location() && &error.location() == &partly_sent_at;
+}
+
+error_code detail::no_majority() noexcept {
+  return {make_error_code(errc::entity_unavailable), &no_majority_at};
+}
+
+error_code detail::owner_absent() noexcept {
+  return {make_error_code(errc::entity_unavailable), &owner_absent_at};
 }
 
 error_code detail::call_cycle(std::string entities) {

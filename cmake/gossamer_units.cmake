@@ -37,7 +37,7 @@ function(gossamer_unit name)
   endforeach()
 endfunction()
 
-gossamer_unit(protocols membership directory cluster links_crypto links_pure node_core)
+gossamer_unit(protocols membership directory quorum cluster links_crypto links_pure node_core)
 gossamer_unit(services recovery shards entities history presence revocation)
 gossamer_unit(redis_wire redis_client redis_wire)
 gossamer_unit(redis_emitter redis_publisher redis_emitter)

@@ -45,7 +45,7 @@ void entity_copies::on_given(const node_id& target, const entities::shard_part& 
 }
 
 void entity_copies::on_roster(const cluster::roster& members) {
-  members_ = members;
+  members_ = type_ == nullptr ? members : type_->adapted(members);
   if (type_ == nullptr || deferring_shard_count_ != 0) return;
   if (type_->is_alone.exchange(false) && type_->entities != 0) return copy_deferred();
   apply_roster();
@@ -70,7 +70,7 @@ void entity_copies::apply_roster() {
   core().set_roster(members_);
   has_roster_changed_ = true;
   // With `needs_quorum`, it is the write that fails if the quorum is missing.
-  type_->is_alone = !type_->definition().limits.needs_quorum &&
+  type_->is_alone = !type_->definition().limits.needs_quorum && members_.votes.is_agreed() &&
                     std::ranges::none_of(members_.peers, &cluster::roster::peer::serves);
 }
 

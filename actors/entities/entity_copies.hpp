@@ -65,6 +65,7 @@ class entity_copies final : public node::service_driver, private entities::recor
   void on_pause() override { core().on_pause(); }
   void on_progress() override { core().on_progress(); }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
   void suspend(shards::shard_index shard, bool is_blocked) override;
   void send(const node_id& target, bytes encoded) override;
   void on_written(shards::shard_index shard, entities::write_result result) override;

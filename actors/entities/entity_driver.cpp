@@ -127,7 +127,8 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
       run_blocking_(std::move(run_blocking)),
       is_stepped_(lanes.options().drive == lane_drive::stepped),
       is_host_(nodes == nullptr),
-      core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout}) {
+      core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout},
+            /*is_durable=*/type_.has_store() || type_.limits.copies > 1) {
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
   if (nodes != nullptr && type_.limits.copies > 1 && !type_.has_store())
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
@@ -310,7 +311,7 @@ void entity_driver::on_pause() {
 }
 
 bool entity_driver::may_fire_timers(time_point now) const {
-  return !may_have_paused(now) && now >= timers_held_until_.load() &&
+  return !may_have_paused(now) && has_lease_ && now >= timers_held_until_.load() &&
          !(is_leaving_ && type_.stores_timers);
 }
 
@@ -340,10 +341,20 @@ void entity_driver::find_due_keys() {
   if (error) find_due_at_ = service_lane().now() + due_keys_interval;
 }
 
+cluster::roster entity_driver::adapted(cluster::roster members) const {
+  if (!type_.limits.serves_in_tie) return members;
+  if (members.votes.side == quorum::standing::tied) members.votes = {};
+  members.votes.may_return = false;
+  return members;
+}
+
 void entity_driver::on_roster(const cluster::roster& members) {
+  // The entities of a node that has had no lease may have gone on elsewhere, as after a pause.
+  if (!has_lease_ && entities != 0) on_pause();
+  has_lease_ = members.votes.may_keep();
   has_peers_ = !members.peers.empty();
   is_time_frozen = is_stepped_ && !has_peers_;
-  core_.set_roster(members, service_lane().now());
+  core_.set_roster(adapted(members), service_lane().now());
   request_turn();
 }
 
@@ -445,7 +456,13 @@ error_code entity_driver::use_store(entity_access request) {
 
 void entity_driver::on_executed(const entities::call_ticket& ticket, call_status status,
                                 bytes values) {
+  // A table does not know why its shard is blocked.
   post_to_service([this, ticket, status, values = std::move(values)](time_point now) mutable {
+    if (status == call_status::owner_absent) {
+      const quorum::verdict& votes = core_.owners().roster().votes;
+      const bool is_by_votes = !votes.may_take() || votes.may_return;
+      status = is_by_votes ? entities::refusal_by(votes) : call_status::unavailable;
+    }
     core_.on_executed(ticket, status, std::move(values), now);
   });
 }

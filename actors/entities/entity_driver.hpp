@@ -92,6 +92,9 @@ class entity_driver final : public node::service_driver,
   void on_lost(const node_id& peer_id) override;
   void on_pause() override;
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
+  /// Returns the roster with the verdict that applies to this type.
+  [[nodiscard]] cluster::roster adapted(cluster::roster members) const;
   [[nodiscard]] bool is_listed() const override { return is_host_; }
   [[nodiscard]] bool keeps_copies() const { return is_host_ && has_copies(); }
   void on_begin_leave() override;
@@ -129,6 +132,7 @@ class entity_driver final : public node::service_driver,
   const blocking_runner run_blocking_;
   const bool is_stepped_;
   std::atomic<time_point> timers_held_until_{};
+  std::atomic<bool> has_lease_{true};
   std::atomic<bool> has_handlers_{false};
   std::atomic<bool> is_leaving_{false};
   std::atomic<bool> is_closed_{false};

@@ -17,8 +17,10 @@ namespace {
 
 using entities::call_status;
 
-errc error_of(call_status status) {
+error_code error_of(call_status status) {
   switch (status) {
+    case call_status::no_majority: return no_majority();
+    case call_status::owner_absent: return owner_absent();
     case call_status::unavailable: return errc::entity_unavailable;
     case call_status::overloaded: return errc::lane_full;
     case call_status::no_handler: return errc::not_supported;

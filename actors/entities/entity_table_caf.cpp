@@ -39,10 +39,9 @@ class lane_table final : public entity_table, public entity_home {
       return type->on_executed(ticket, call_status::wrong_term, {});
     const bool is_full = type->entities >= type->definition().limits.entities_max &&
                          !shards_[shard].entities.contains(call.key);
-    if (is_closing_ || is_full || state.is_blocked) {
-      return type->on_executed(ticket, is_full ? call_status::overloaded : call_status::unavailable,
-                               {});
-    }
+    if (is_full) return type->on_executed(ticket, call_status::overloaded, {});
+    if (is_closing_) return type->on_executed(ticket, call_status::unavailable, {});
+    if (state.is_blocked) return type->on_executed(ticket, call_status::owner_absent, {});
     entity_actor& actor = entity_of(shard, call.key);
     actor.call(ticket, std::move(call));
   }

@@ -11,6 +11,7 @@
 #include <caf/send.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <mutex>
 #include <set>
@@ -130,6 +131,8 @@ class actor_service_driver final : public actor_service {
   void on_lost(const node_id& peer_id) override {
     elect([&](auto& election) { election.lost(peer_id); });
   }
+  [[nodiscard]] bool follows_votes() const override { return true; }
+  [[nodiscard]] bool needs_votes() const override { return has_offers_; }
   void on_begin_leave() override {
     is_leaving_ = true;
     elect(
@@ -168,6 +171,7 @@ class actor_service_driver final : public actor_service {
   caf::actor_system& system_;  // It may be used only until `close`.
   const std::shared_ptr<remote_actors> names_;
   const caller call_;
+  std::atomic<bool> has_offers_{false};
 
   mutable std::mutex mutex_;  // It guards the next eight members.
   singleton_election election_;
@@ -223,6 +227,7 @@ void actor_service_driver::offer(const std::string& name, factory make_instance,
                      signatures_of(signatures)};
     changed_.has_all = true;
   }
+  if (!has_offers_.exchange(true)) start();
   invalidate_handles(name);
   follow_names();
 }

@@ -121,6 +121,8 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options,
       return setup_error{text.error().text};
   }
   settings.state_dir = options.state_dir;
+  settings.host_dir = options.host_dir.empty() ? options.state_dir : options.host_dir;
+  settings.all_sides_serve = options.all_sides_serve;
   settings.timing = timing_of(options.profile);
   settings.lane_dead = options.lane_dead;
   settings.join_time = options.join_time;

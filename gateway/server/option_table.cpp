@@ -332,6 +332,8 @@ rows cluster_rows(cluster_options& settings) {
        "mode"},
       {group + "members_min", &settings.members_min, count,
        "a node that reaches fewer members, with itself, is unready"},
+      {group + "all_sides_serve", &settings.all_sides_serve, yes_or_no,
+       "every side of a partition serves what has one owner, and one side's changes are lost"},
       {group + "join_time", &settings.join_time, times,
        "how long a starting node looks for its cluster, once it has a seed's address"},
       {group + "on_gap", &settings.on_gap, gap_policy,

@@ -150,6 +150,7 @@ cluster_options memory_network::adapted(cluster_options test_options) {
   options.handover_time = test_options.handover_time;
   options.hold_time = test_options.hold_time;
   options.members_min = test_options.members_min;
+  options.all_sides_serve = test_options.all_sides_serve;
   options.zone = std::move(test_options.zone);
   options.machine = std::move(test_options.machine);
   return options;

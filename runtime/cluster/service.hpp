@@ -7,6 +7,7 @@
 #include "gossamer/bytes.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
+#include "runtime/quorum/verdict.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -14,6 +15,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -54,6 +56,7 @@ struct roster {
     failure_domain domain{};
     /// True if the peer has the original service; see `service::variant_suffix`.
     bool has_original = false;
+    std::string host{};  // The name under which the peer's host votes, if the service has `votes`.
     [[nodiscard]] bool serves() const {
       return state == service_state::present || state == service_state::leaving;
     }
@@ -84,6 +87,10 @@ struct roster {
   std::vector<node_id> given_up{};
   /// False if this node only calls the service; see `service::is_listed`.
   bool is_provider = true;
+  /// What a service that `follows_votes` may do. Its `peers` also lack the members that have been
+  /// silent for a whole lease.
+  quorum::verdict votes{};
+  std::string host{};
 
   /// Returns the peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {
@@ -96,8 +103,8 @@ struct roster {
   /// Returns true if a member stays that has the service, or may have it. Without a quorum, that
   /// includes held members that seem to have ended, because a firewall may refuse for them.
   [[nodiscard]] bool others_stay() const {
-    return has_silent || (has_held && !has_quorum) || any(service_state::present) ||
-           any(service_state::unknown);
+    return has_silent || (has_held && (!has_quorum || !votes.may_take())) ||
+           any(service_state::present) || any(service_state::unknown);
   }
   bool operator==(const roster&) const = default;
 };
@@ -127,6 +134,11 @@ class service {
   /// Returns false if this node only calls the service. It then gets rosters and messages, but the
   /// other nodes see it as lacking the service. Each `service_channel::serve` asks again.
   [[nodiscard]] virtual bool is_listed() const { return true; }
+  /// Returns true if the service has things with one owner, so that it needs `roster::votes`.
+  [[nodiscard]] virtual bool follows_votes() const { return false; }
+  /// Returns true if the cluster must hold votes for this service. Until any service says so, the
+  /// verdict is `searching`. Each `service_channel::serve` asks again.
+  [[nodiscard]] virtual bool needs_votes() const { return follows_votes(); }
   /// If not empty, this service replaces the one whose name lacks this suffix. The roster then
   /// shows which peers have that original.
   [[nodiscard]] virtual std::string_view variant_suffix() const { return {}; }
@@ -151,10 +163,11 @@ class service_channel {
   /// Converts a time of that member's steady clock to this node's. The result is empty if the time
   /// or the clock is unknown. Runs on: the service lane.
   [[nodiscard]] virtual time_point to_local(const node_id& peer_id, time_point remote) const = 0;
-  /// Calls `on_pause` of all services if the process was paused. Runs on: the service lane.
+  /// Calls `on_pause` of all services if the process was paused, and `on_roster` if its lease has
+  /// ended. Runs on: the service lane.
   virtual void notice_pause() = 0;
   /// Returns the time by which the service lane must run again. If it does not, the process counts
-  /// as paused.
+  /// as paused, or has lost its lease.
   [[nodiscard]] virtual std::shared_ptr<const std::atomic<time_point>> pause_deadline() const = 0;
 };
 

@@ -54,6 +54,7 @@ class discovery final : private timer {
   }
   /// See `discovery_plan::has_lookup`.
   [[nodiscard]] bool has_lookup() const { return plan_.has_lookup(); }
+  [[nodiscard]] bool lists_self() const { return plan_.lists_self(); }
 
  private:
   void on_timer(time_point now) override;

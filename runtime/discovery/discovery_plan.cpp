@@ -114,6 +114,12 @@ bool discovery_plan::has_lookup() const {
       sources_, [](const source& state) { return !state.is_fixed && !state.addresses.empty(); });
 }
 
+bool discovery_plan::lists_self() const {
+  return std::ranges::any_of(sources_, [this](const source& state) {
+    return std::ranges::contains(state.addresses, self_);
+  });
+}
+
 std::vector<address> discovery_plan::seeds(time_point now) const {
   const std::vector<address> listed = listed_seeds();
   std::set<address> addresses(listed.begin(), listed.end());

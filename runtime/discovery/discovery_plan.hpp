@@ -66,6 +66,8 @@ class discovery_plan {
   [[nodiscard]] std::vector<membership::address> listed_seeds() const;
   /// Returns true if a name, a file or a program has listed any address, even this node's own.
   [[nodiscard]] bool has_lookup() const;
+  /// Returns true if a source lists this node's own address.
+  [[nodiscard]] bool lists_self() const;
   /// Returns the present seeds, sorted and without duplicates.
   [[nodiscard]] std::vector<membership::address> seeds(time_point now) const;
   /// Returns when to call `due` and `seeds` next; time_point::max() if never.

@@ -15,6 +15,8 @@ call_status status_for_caller(call_status status, bool is_nested) {
     case call_status::done:
     case call_status::wrong_term:
     case call_status::unavailable:
+    case call_status::no_majority:
+    case call_status::owner_absent:
     case call_status::overloaded:
     case call_status::no_handler:
     case call_status::bad_arguments:
@@ -158,6 +160,14 @@ void entity_calls::reroute() {
 
 void entity_calls::lost(const node_id& peer_id) {
   end_unreachable(&peer_id);
+}
+
+void entity_calls::refuse_unrouted(call_status status) {
+  const bool is_outnumbered = owners_.roster().votes.side == quorum::standing::outnumbered;
+  for (const route& shard_route : routes_) {
+    if (shard_route.last.term != 0 && !is_outnumbered) continue;
+    for (const std::uint64_t number : std::set(shard_route.waiting)) finish(number, status);
+  }
 }
 
 void entity_calls::tick(time_point now) {

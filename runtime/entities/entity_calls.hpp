@@ -34,6 +34,11 @@ struct call_limits {
   duration timeout = seconds(10);
 };
 
+/// Returns the status of a call whose shard the votes keep from being served.
+[[nodiscard]] inline call_status refusal_by(const quorum::verdict& votes) {
+  return votes.may_take() ? call_status::owner_absent : call_status::no_majority;
+}
+
 class entity_calls {
  public:
   class driver {
@@ -65,6 +70,8 @@ class entity_calls {
   /// when messages to or from the peer are lost.
   void lost(const node_id& peer_id);
 
+  /// Ends the waiting calls of the shards that no node is known to serve or to hand over.
+  void refuse_unrouted(call_status status);
   /// Ends the calls whose time is over. With `time_point::max()` it ends all calls.
   void tick(time_point now);
   [[nodiscard]] time_point wake() const {

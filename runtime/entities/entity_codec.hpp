@@ -94,6 +94,8 @@ enum class call_status : std::uint8_t {
   failed,         // The handler threw.
   unknown,        // The call may have been applied. Any unknown value means the same.
   cycle,          // A nested call was not applied, and the answer lists the cycle.
+  no_majority,    // The call was not applied, because too few hosts are reached.
+  owner_absent,   // The call was not applied, because only absent nodes may have the state.
 };
 struct entity_reply {
   std::uint64_t number = 0;

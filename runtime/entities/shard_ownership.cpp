@@ -34,8 +34,12 @@ std::vector<node_id> shard_ownership::other_providers() const {
 
 void shard_ownership::set_roster(const cluster::roster& members, time_point now) {
   const auto old_providers = other_providers();
-  for (std::size_t i = 0; i < shard_count && members.merges != roster_.merges; ++i) {
+  const bool has_lapsed = roster_.votes.may_keep() && !members.votes.may_keep();
+  for (std::size_t i = 0; i < shard_count && (has_lapsed || members.merges != roster_.merges);
+       ++i) {
     shard_state& state = shards_[i];
+    if (has_lapsed) state.term = 0;
+    state.has_lapsed |= has_lapsed;
     state.is_doubted = state.is_held || state.is_pulled;
     if (state.is_held) driver_.reload(static_cast<shard_index>(i));
   }
@@ -121,6 +125,7 @@ void shard_ownership::tick(time_point now) {
 void shard_ownership::claim(time_point now) {
   claim_at_ = time_point::max();
   if (is_closed_ || !roster_.has_joined || roster_.any(service_state::unknown)) return;
+  if (roster_.is_provider && !roster_.votes.may_keep()) return;
   shard_claim message{++round_, placement_.digest(), {}};
   for (std::size_t i = 0; i < shard_count; ++i) {
     shard_state& state = shards_[i];
@@ -208,15 +213,18 @@ void shard_ownership::advance(time_point now) {
       state.is_pulled = true;
       state.is_doubted |= state.is_held || state.holders.size() > 1;
       driver_.send(state.holders.front(), shard_pull{static_cast<shard_index>(i)});
+    } else if (state.may_serve && !is_sole(state)) {
+      continue;  // The next change of the votes begins another round.
     } else if (std::exchange(state.may_serve, false)) {
       if (served.shards.empty())
         clock_ = shards::unique_term(roster_, std::max(clock_ + 1, driver_.wall_microseconds()));
       if (std::exchange(state.is_doubted, false)) driver_.reload(static_cast<shard_index>(i));
       state.is_held = state.is_settled = true;
+      state.has_lapsed = false;
       state.term = clock_;
       served.shards.push_back({static_cast<shard_index>(i), state.term});
     } else if (state.owner == roster_.self && !state.is_settled && !is_round_open_) {
-      claim_at_ = std::min(claim_at_, now + retry_pause);
+      claim_at_ = std::min(claim_at_, now + (is_barred() ? round_time_max : retry_pause));
     }
   }
   if (served.shards.empty()) return;
@@ -250,7 +258,7 @@ void shard_ownership::renew(shard_index shard, std::uint64_t term, time_point no
 
 void shard_ownership::on(const node_id& sender, const shard_pull& message, time_point) {
   shard_state& state = shards_[message.shard];
-  if (is_closed_ || !state.is_held || state.owner != sender || state.is_busy()) {
+  if (is_closed_ || !state.is_held || state.owner != sender || state.is_busy() || !is_sole(state)) {
     return driver_.send(sender, pull_end{message.shard, /*is_given=*/false});
   }
   state.term = 0;
@@ -292,6 +300,8 @@ void shard_ownership::on(const node_id& sender, const pull_end& message, time_po
   if (!state.is_pulled || state.holders.front() != sender) return;
   state.is_pulled = false;
   state.holders.erase(state.holders.begin());
+  state.is_held |= message.is_given;
+  state.has_lapsed &= !message.is_given;
   if (!message.is_given) {
     state.may_serve = false;
     state.holders.clear();

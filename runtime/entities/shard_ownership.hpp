@@ -22,6 +22,10 @@
 // can send calls for it, only when a round has settled that shard, or has found no shard held
 // twice.
 //
+// With `roster::votes`, a node without a lease serves and gives nothing. A shard that no node of
+// the roster holds is served only by a majority. If its states were in memory alone, that majority
+// also waits while an absent node may return.
+//
 // A *caller* is a node that only calls the type. It claims no shards, and learns from the answers
 // where they are served. It learns a term only from a node that knows the same nodes, and has
 // settled the shard with them.
@@ -68,7 +72,9 @@ class shard_ownership {
    protected:
     ~driver() = default;
   };
-  explicit shard_ownership(driver& owner) : driver_(owner) {}
+  /// `is_durable` is true if a store or copies have the states of a shard whose node is absent.
+  explicit shard_ownership(driver& owner, bool is_durable = false)
+      : driver_(owner), is_durable_(is_durable) {}
 
   void set_roster(const cluster::roster& members, time_point now);
   void lost(const node_id& peer_id, time_point now);
@@ -108,6 +114,12 @@ class shard_ownership {
   [[nodiscard]] bool is_provider(const node_id& id) const;
   /// False if it is known that no node has the entity type.
   [[nodiscard]] bool may_have_provider() const;
+  /// True if the votes keep a shard that no node of the roster holds from being served, and will do
+  /// so until hosts return or time passes.
+  [[nodiscard]] bool is_barred() const {
+    const quorum::standing side = roster_.votes.side;
+    return side == quorum::standing::outnumbered || (roster_.votes.is_agreed() && !may_take());
+  }
   /// Begins another round. A caller uses it to ask again where the shards are served.
   void claim(time_point now);
 
@@ -130,12 +142,21 @@ class shard_ownership {
     bool may_serve = false;  // This node may serve the shard once it has pulled all its parts.
     bool is_stopping = false;
     bool is_doubted = false;
+    bool has_lapsed = false;  // This node has held the shard while it had no lease.
     bool is_in_transit = false;
     /// The node to which a stopping shard moves. Empty if that node has gone.
     std::optional<node_id> target;
     [[nodiscard]] bool is_busy() const { return is_claimed || !holders.empty() || is_stopping; }
   };
 
+  [[nodiscard]] bool may_take() const {
+    return roster_.votes.may_take() && (is_durable_ || !roster_.votes.may_return);
+  }
+  /// True if no absent node can be serving a shard of which this node has the given state.
+  [[nodiscard]] bool is_sole(const shard_state& state) const {
+    if (!state.is_held) return may_take();
+    return state.has_lapsed ? roster_.votes.may_take() : roster_.votes.may_keep();
+  }
   void change_view(time_point now);
   void start_again(time_point now);
   void forget(const node_id& peer_id);
@@ -149,6 +170,7 @@ class shard_ownership {
   [[nodiscard]] std::vector<node_id> other_providers() const;
 
   driver& driver_;
+  const bool is_durable_;
   cluster::roster roster_;
   shards::shard_placement placement_{1};
   std::array<shard_state, shard_count> shards_;

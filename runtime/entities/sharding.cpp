@@ -9,8 +9,8 @@
 
 namespace gossamer::entities {
 
-sharding::sharding(sharding::driver& owner, const call_limits& limits)
-    : driver_(owner), limits_(limits), owners_(*this), calls_(*this, owners_, limits) {}
+sharding::sharding(sharding::driver& owner, const call_limits& limits, bool is_durable)
+    : driver_(owner), limits_(limits), owners_(*this, is_durable), calls_(*this, owners_, limits) {}
 
 void sharding::send(const node_id& target, const entity_message& message) {
   if (target == self_) return to_self_.push_back(message);
@@ -94,6 +94,7 @@ void sharding::set_roster(const cluster::roster& members, time_point now) {
   self_ = members.self;
   if (!members.is_provider && calls_.size() != 0) ask_at_ = std::min(ask_at_, now + ask_interval);
   owners_.set_roster(members, now);
+  refuse_at_ = owners_.is_barred() ? now + barred_wait : time_point::max();
   follow_owners();
   deliver_own(now);
 }
@@ -113,6 +114,9 @@ void sharding::call(std::uint64_t number, std::string key, bytes request, time_p
                     std::vector<std::string> callers) {
   if (is_closed_ || !owners_.may_have_provider())
     return driver_.on_finished(number, call_status::unavailable, {});
+  if (owners_.roster().votes.side == quorum::standing::outnumbered)
+    return driver_.on_finished(number, call_status::no_majority, {});
+  if (owners_.is_barred()) refuse_at_ = std::min(refuse_at_, now + barred_wait);
   if (!owners_.roster().is_provider) ask_at_ = std::min(ask_at_, now + ask_interval);
   calls_.call(number, std::move(key), std::move(request), now, std::move(callers));
   deliver_own(now);
@@ -123,6 +127,11 @@ void sharding::on_executed(const call_ticket& ticket, call_status status, bytes 
   GOSSAMER_CHECK(running_ != 0 && running_bytes_ >= ticket.size_bytes);
   --running_;
   running_bytes_ -= ticket.size_bytes;
+  // Another node may have taken over, and would not have this call.
+  if (status == call_status::done && !owners_.roster().votes.may_keep()) {
+    status = call_status::unknown;
+    answer = {};
+  }
   send(ticket.caller, entity_reply{ticket.number, status, std::move(answer)});
   deliver_own(now);
 }
@@ -153,6 +162,10 @@ void sharding::close(time_point now) {
 void sharding::tick(time_point now) {
   owners_.tick(now);
   calls_.tick(now);
+  if (now >= refuse_at_) {
+    calls_.refuse_unrouted(refusal_by(owners_.roster().votes));
+    refuse_at_ = calls_.size() == 0 ? time_point::max() : now + barred_wait;
+  }
   // A node that has taken a caller for dead tells it nothing by itself.
   if (now >= ask_at_) {
     const bool is_calling = !owners_.roster().is_provider && calls_.size() != 0;

@@ -51,7 +51,8 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
    protected:
     ~driver() = default;
   };
-  sharding(driver& owner, const call_limits& limits);
+  /// See `shard_ownership` for `is_durable`.
+  sharding(driver& owner, const call_limits& limits, bool is_durable = false);
   sharding(const sharding&) = delete;
   sharding& operator=(const sharding&) = delete;
   ~sharding() = default;
@@ -78,12 +79,14 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
 
   void tick(time_point now);
   [[nodiscard]] time_point wake() const {
-    return std::min({owners_.wake(), calls_.wake(), ask_at_});
+    return std::min({owners_.wake(), calls_.wake(), ask_at_, refuse_at_});
   }
   [[nodiscard]] const shard_ownership& owners() const { return owners_; }
 
  private:
   static constexpr duration ask_interval = milliseconds(50);
+  /// While shards are barred, a call waits this long to be sent. The others are served by then.
+  static constexpr duration barred_wait = seconds(1);
 
   void send(const node_id& target, const entity_message& message) override;
   void stop_shard(shard_index shard) override { driver_.stop_shard(shard); }
@@ -106,6 +109,7 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   std::size_t running_ = 0;
   std::size_t running_bytes_ = 0;
   time_point ask_at_ = time_point::max();  // When a caller next looks for calls without a route.
+  time_point refuse_at_ = time_point::max();
   bool is_closed_ = false;
 };
 

@@ -18,12 +18,16 @@ bool address::is_v4() const {
 }
 
 std::string address::text() const {
-  if (is_v4()) return fmt::format("{}.{}.{}.{}:{}", ip[12], ip[13], ip[14], ip[15], port);
+  return fmt::format("{}:{}", ip_text(), port);
+}
+
+std::string address::ip_text() const {
+  if (is_v4()) return fmt::format("{}.{}.{}.{}", ip[12], ip[13], ip[14], ip[15]);
   std::string output = "[";
   for (std::size_t i = 0; i < ip.size(); i += 2) {
     output += fmt::format("{}{:x}", i == 0 ? "" : ":", (ip[i] << 8U) | ip[i + 1]);
   }
-  return output + fmt::format("]:{}", port);
+  return output + ']';
 }
 
 address address::v4(std::uint32_t ip, std::uint16_t port) {

@@ -18,6 +18,8 @@ struct address {
   [[nodiscard]] bool is_v4() const;
   /// Formats the address as `10.0.0.1:7946` or `[fe80:0:0:0:0:0:0:1]:7946`.
   [[nodiscard]] std::string text() const;
+  /// Returns `text` without the port.
+  [[nodiscard]] std::string ip_text() const;
   [[nodiscard]] static address v4(std::uint32_t ip, std::uint16_t port);
 };
 

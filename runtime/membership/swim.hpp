@@ -137,6 +137,8 @@ class swim {
   /// node out. This node has then left and has no members. It pings that node, and joins again as a
   /// new boot when that node has stopped answering.
   [[nodiscard]] std::optional<address> blocker() const;
+  /// False while this node is unwell, and after its leave.
+  [[nodiscard]] bool is_taking_part() const { return running_ && !unwell_ && !leaving_; }
   /// An earlier boot with this node's name, until it is known whether that boot lives.
   [[nodiscard]] const std::optional<node_id>& twin() const { return twin_; }
 

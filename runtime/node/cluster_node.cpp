@@ -40,6 +40,10 @@ core_settings core_settings_of(const cluster_settings& settings, node_network& n
   config.messages.versions = settings.message_versions;
   config.join_time = settings.join_time;
   network.complete(config);
+  if (config.votes.host.empty())
+    config.votes.host = settings.host.empty() ? gossip.endpoint.ip_text() : settings.host;
+  config.votes.host = quorum::host_name(config.votes.host);
+  if (settings.all_sides_serve || settings.only_emits) config.votes = {};
   return config;
 }
 
@@ -166,9 +170,11 @@ void cluster_node::flush() {
   }
   if (tags_changed_) publish_tags();
   signals_->pressure.settle(core_.exchange().pressure(), now, core_.exchange().lagging_pressure());
-  signals_->pause_deadline = core_.swim().pause_deadline();
+  signals_->pause_deadline = core_.pause_deadline();
   for (const auto& port : ports_) port->follow_node();
-  if (join_state() != before) callbacks_.changed();
+  const std::uint64_t vote_changes = core_.votes().change_count();
+  if (std::exchange(vote_changes_, vote_changes) != vote_changes || join_state() != before)
+    callbacks_.changed();
   if (!has_left_) home_.arm(*this, std::min(core_.wake(), signals_->pressure.overdue_at()));
 }
 
@@ -334,6 +340,7 @@ cluster_view cluster_node::view() const {
   snapshot.has_joined = core_.has_joined();
   snapshot.is_joining = core_.is_joining();
   snapshot.missing = core_.missing();
+  snapshot.hosts = core_.votes().report(home_.now());
   snapshot.members_min = settings_.members_min;
   if (core_.swim().blocker()) snapshot.stay_out_reason = stay_out_reason_;
   std::set<std::string_view> reached{self().name};  // A node and its replacement count once.

@@ -125,6 +125,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   std::map<std::string, std::uint64_t> dropped_;
   log_limiter log_limiter_;
   time_point met_at_;  // When this node last met another node.
+  std::uint64_t vote_changes_ = 0;
   bool tags_changed_ = false;
   bool is_settling_ = false;
   bool has_left_ = false;

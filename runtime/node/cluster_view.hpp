@@ -5,6 +5,7 @@
 #include "runtime/links/node_links.hpp"
 #include "runtime/membership/swim.hpp"
 #include "runtime/node/join_waits.hpp"
+#include "runtime/quorum/host_votes.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -53,6 +54,7 @@ struct cluster_view {
   std::vector<std::string> unreached_seeds{};
   std::size_t reached_count = 1;  // How many nodes this node reaches, including itself.
   std::size_t members_min = 1;
+  quorum::vote_report hosts{};
   /// The secrets for TLS session tickets, one for each key, the key in use first. Never show them.
   std::vector<membership::aead_key> ticket_secrets{};
   // The owner of the `cluster_node` sets the following fields.

@@ -30,6 +30,14 @@ membership::settings membership_settings(const core_settings& settings) {
   auto adjusted = settings.membership;
   adjusted.hold_time = settings.messages.link.hold_time;
   adjusted.is_outdated = &is_outdated;
+  if (!settings.votes.host.empty()) adjusted.metadata.append(host_metadata) += settings.votes.host;
+  return adjusted;
+}
+
+quorum::vote_settings vote_settings(const core_settings& settings) {
+  auto adjusted = settings.votes;
+  adjusted.interval = settings.membership.timing.probe_interval;
+  adjusted.hold_time = settings.messages.link.hold_time;
   return adjusted;
 }
 
@@ -85,7 +93,7 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
       listener_(owner),
       join_rule_(settings.expects_seeds || !settings.membership.seeds.empty(), settings.join_time,
                  now, settings.lookup_time),
-      metadata_(settings.membership),
+      metadata_(membership_settings(settings)),
       started_at_(now),
       needs_quorum_(settings.members_min > 1),
       swim_(membership_settings(settings), random, now),
@@ -93,11 +101,14 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
       exchange_(settings.messages),
       selector_(swim_, directory_, exchange_, settings.routing,
                 settings.messages.link.silent_after()),
+      votes_(*this, vote_settings(settings), settings.membership.wall_microseconds, now),
       services_(*this, settings.members_min, settings.messages.link.silence_max),
       removals_([this](const node_id& id) {
         return id == self().id || exchange_.state_of(id) == cluster::link_state::working;
       }),
-      confirmations_(directory_, exchange_, std::bind_front(&node_core::go_on_without, this)) {}
+      confirmations_(directory_, exchange_, std::bind_front(&node_core::go_on_without, this)) {
+  votes_.set_seeds(settings.membership.seeds, /*has_lookup=*/false);
+}
 
 // -- membership -----------------------------------------------------------------------------------
 
@@ -126,14 +137,17 @@ void node_core::move_to(time_point now, const address& endpoint) {
 
 void node_core::set_unwell(time_point now, bool is_unwell) {
   execute(now, swim_.unwell(now, is_unwell));
+  services_.members_changed();
 }
 
 void node_core::drain(time_point now) {
+  votes_.set_leaving();
   execute(now, swim_.drain(now));
 }
 
 bool node_core::has_flushed() {
-  if (!services_.is_idle()) return false;
+  votes_.set_leaving();
+  if (!services_.is_idle() || votes_.is_resigning()) return false;
   if (!final_messages_) {
     final_messages_.emplace(exchange_, others());
     exchange_.ask_for_credit();
@@ -155,10 +169,21 @@ void node_core::say_goodbye_if_due(time_point now) {
   if (now < leave_at_) return;
   leave_at_ = time_point::max();
   execute(now, swim_.leave(now));
+  services_.members_changed();
+}
+
+void node_core::send_packet(const node_id& peer_id, std::string packet) {
+  const auto* const peer = swim_.find(peer_id);
+  if (peer == nullptr || !peer->is_live()) return;
+  membership::actions orders;
+  orders.reliables.push_back({peer->record.endpoint, std::move(packet)});
+  transport_.transmit(orders);
 }
 
 void node_core::receive_packet(time_point now, const address& source, std::string_view packet,
                                membership::channel channel) {
+  if (channel == membership::channel::link && packet.starts_with(node_votes::packet_mark))
+    return votes_.receive_packet(packet, now);
   execute(now, swim_.receive(now, source, packet, channel));
 }
 
@@ -246,7 +271,9 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
   metadata_.remove_unlinked(peer_id);
   refusing_.erase(peer_id);
   // A node that stays out forgets all members. They have not ended, so they leave no gap.
-  if (!swim_.blocker()) abandoned_by(now, notice.subject, removal_ledger::source_state::ended);
+  if (swim_.blocker()) return;
+  abandoned_by(now, notice.subject, removal_ledger::source_state::ended);
+  votes_.ended(peer_id);
 }
 
 /// Reports what a member will not send any more, here and to the other members.
@@ -399,6 +426,7 @@ void node_core::link_refused(time_point now, const address& endpoint) {
   if (peer == nullptr) return;
   if (!peer->is_live() && !exchange_.is_held(peer->record.id)) return;
   refusing_.insert(peer->record.id);
+  votes_.refused_by(peer->record);
   update_ended(now, peer->record.id);
 }
 
@@ -628,10 +656,15 @@ time_point node_core::issue_time(time_point now, const directory::send& order) c
 
 void node_core::notice_pause(time_point now) {
   const time_point deadline = swim_.pause_deadline();
-  if (now > deadline && std::exchange(noticed_pause_, deadline) != deadline) services_.paused();
+  if (now > deadline && std::exchange(noticed_pause_, deadline) != deadline) {
+    votes_.paused(now);
+    services_.paused();
+  }
+  if (now >= votes_.kept_until()) services_.refresh(now);
 }
 
 void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read) {
+  votes_.set_wall_clock(wall_microseconds);
   notice_pause(now);
   if (now >= swim_wake_ && datagrams_read) execute(now, swim_.tick(now, wall_microseconds));
   say_goodbye_if_due(now);
@@ -655,6 +688,7 @@ void node_core::settle(time_point now) {
     services_.settle(now);
   } while (exchange_.wake() <= now);
   confirmations_.finish(now);
+  if (const auto unsaved = votes_.take_unsaved()) transport_.save(*unsaved);
   for (const node_id& source : removals_.take_missed(now, gaps_.sessions_since()))
     listener_.on_missed_removals(source);
 }
@@ -724,7 +758,7 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery deli
 
 time_point node_core::wake() const {
   return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_,
-                   join_rule_.wake(), services_.wake(), removals_.wake(),
+                   join_rule_.wake(), services_.wake(), votes_.wake(), removals_.wake(),
                    confirmations_.wake(exchange_.next_round())});
 }
 

@@ -29,10 +29,12 @@
 #include "runtime/node/interest_confirmations.hpp"
 #include "runtime/node/join_rule.hpp"
 #include "runtime/node/metadata_publisher.hpp"
+#include "runtime/node/node_votes.hpp"
 #include "runtime/node/removal_ledger.hpp"
 #include "runtime/node/service_hub.hpp"
 #include "runtime/node/target_selector.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -57,6 +59,8 @@ struct core_settings {
   duration lookup_time{};
   /// The services have a quorum while the node hears from this many members, including itself.
   std::size_t members_min = 1;
+  /// The core takes the times in it from the settings above, and announces its host.
+  quorum::vote_settings votes{};
 };
 
 class node_core {
@@ -72,6 +76,9 @@ class node_core {
     /// Closes the connection to this member, and reports that with `link_broken`. `error` is empty
     /// if the reason is that the connection was silent.
     virtual void close_link(const membership::member_record& target, error_code error) = 0;
+    /// Saves the list, and then calls `host_votes::saved`. Only `vote_settings::has_folder` needs
+    /// it.
+    virtual void save(const quorum::saved_votes& /*content*/) {}
 
    protected:
     ~transport() = default;
@@ -122,11 +129,14 @@ class node_core {
   /// See `clientless_metadata`.
   void set_clientless(bool is_clientless) { metadata_.set_clientless(is_clientless); }
   /// Call it repeatedly before `leave`. Returns true when the messages from before the first call
-  /// are confirmed, or their receivers cannot be reached.
+  /// are confirmed, or their receivers cannot be reached, and the host has given up its vote.
   [[nodiscard]] bool has_flushed();
   /// Says goodbye to the cluster. Members that have not confirmed the last messages get a gap.
   /// Telling them delays the goodbye by three rounds of gossip.
   void leave(time_point now);
+
+  /// Sends a packet over the link to a living member, apart from all messages. It may be lost.
+  void send_packet(const node_id& peer_id, std::string packet);
 
   // What arrives.
   void receive_packet(time_point now, const membership::address& source, std::string_view packet,
@@ -198,8 +208,13 @@ class node_core {
   /// Runs the timers. Membership only acts if `datagrams_read`: after a pause, the answers that
   /// have waited must count before any member is suspected.
   void tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read = true);
-  /// Tells the services once if this node was paused. `tick` and `settle` do that too.
+  /// Tells the services once if this node was paused, or has lost its lease. `tick` and `settle` do
+  /// that too.
   void notice_pause(time_point now);
+  /// Returns the time after which `notice_pause` may have something to tell.
+  [[nodiscard]] time_point pause_deadline() const {
+    return std::min(swim_.pause_deadline(), votes_.kept_until());
+  }
   /// Delivers what has arrived, and sends what waits.
   void settle(time_point now);
   [[nodiscard]] time_point wake() const;
@@ -218,6 +233,8 @@ class node_core {
   [[nodiscard]] gap_detector& gaps() { return gaps_; }
   [[nodiscard]] service_hub& services() { return services_; }
   [[nodiscard]] const service_hub& services() const { return services_; }
+  [[nodiscard]] node_votes& votes() { return votes_; }
+  [[nodiscard]] const node_votes& votes() const { return votes_; }
   [[nodiscard]] const membership::swim& swim() const { return swim_; }
   [[nodiscard]] const membership::member_record& self() const { return swim_.self(); }
   /// Returns the living member with this address, or null.
@@ -299,6 +316,7 @@ class node_core {
   directory::room_directory directory_;
   cluster::exchange exchange_;
   target_selector selector_;
+  node_votes votes_;
   service_hub services_;
   gap_detector gaps_{*this};
   removal_ledger removals_;

@@ -80,6 +80,10 @@ cluster::failure_domain domain_of(const membership::member_record& node) {
   return {static_cast<std::uint32_t>(zone_and_host >> 32U), host};
 }
 
+std::string_view host_in(std::string_view metadata) {
+  return value_in(metadata, host_metadata);
+}
+
 std::string server_metadata(std::string_view group, std::string_view name) {
   return hash_pair(server_key, group, name);
 }

@@ -27,6 +27,10 @@ inline constexpr std::size_t unsent_named_max = 32;
 /// Returns what follows the `version` to announce a zone and a host. Both may be empty.
 [[nodiscard]] std::string domain_metadata(std::string_view zone, std::string_view host);
 [[nodiscard]] cluster::failure_domain domain_of(const membership::member_record& node);
+/// Follows the `version` of a node that votes, and is followed by the name of its host.
+inline constexpr std::string_view host_metadata = " host=";
+/// Returns an empty name for a node that does not vote.
+[[nodiscard]] std::string_view host_in(std::string_view metadata);
 /// Marks the `version` of a node that starts beside the node which it replaces.
 [[nodiscard]] std::string as_replacement(std::string_view version);
 [[nodiscard]] bool is_replacement(std::string_view metadata);

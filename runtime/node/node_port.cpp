@@ -291,7 +291,7 @@ time_point node_port::to_local(const node_id& peer_id, time_point remote) const 
 }
 
 void node_port::notice_pause() {
-  if (node_ != nullptr && service_->now() > signals_->pause_deadline.load())
+  if (node_ != nullptr && service_->now() >= signals_->pause_deadline.load())
     node_->core().notice_pause(service_->now());
 }
 

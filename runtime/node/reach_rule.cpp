@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <ranges>
 
 namespace gossamer::node {
 
@@ -61,6 +62,16 @@ std::vector<std::string> reach_rule::unreached_seeds(std::span<const address> me
   return texts;
 }
 
+std::vector<reach_rule::address> reach_rule::seed_nodes() const {
+  std::vector<address> nodes = seeds_;
+  for (address& seed : nodes) {
+    if (const auto found = balanced_seeds_.find(seed); found != balanced_seeds_.end())
+      seed = found->second;
+    if (!is_on_other_host(seed)) seed = advertised_;
+  }
+  return nodes;
+}
+
 void reach_rule::set_seeds(std::vector<address> seeds, bool has_lookup) {
   has_lookup_ = has_lookup;
   if (seeds == seeds_) return;
@@ -69,8 +80,8 @@ void reach_rule::set_seeds(std::vector<address> seeds, bool has_lookup) {
   if (is_isolated_ || !has_had_remote_seed_) follow_seeds();
   remote_seeds_ = seeds_;
   std::erase_if(remote_seeds_, [this](const address& seed) { return !is_on_other_host(seed); });
-  std::erase_if(balanced_seeds_, [this](const address& seed) {
-    return !std::ranges::contains(remote_seeds_, seed);
+  std::erase_if(balanced_seeds_, [this](const auto& entry) {
+    return !std::ranges::contains(remote_seeds_, entry.first);
   });
   has_had_remote_seed_ |= !remote_seeds_.empty();
 }
@@ -82,7 +93,9 @@ void reach_rule::tick(time_point now) {
   const bool is_local = net::kind_of(advertised_) == net::address_kind::loopback;
   if (is_isolated_ && remote_seeds_.empty() && has_lookup_ && !is_local)
     report_single_host("cluster_join lists only this host", now);
-  const auto& candidates = is_isolated_ ? remote_seeds_ : balanced_seeds_;
+  const auto candidates = is_isolated_
+                              ? remote_seeds_
+                              : balanced_seeds_ | std::views::keys | std::ranges::to<std::vector>();
   if (!candidates.empty() && (is_isolated_ || is_new(now)))
     effects_.contacts.push_back(candidates[contact_count_++ % candidates.size()]);
 }
@@ -131,7 +144,7 @@ void reach_rule::move_to(const address& endpoint, log_level level, std::string_v
 
 void reach_rule::dial_answered(const address& endpoint, const address& peer, time_point now) {
   if (endpoint == peer || !std::ranges::contains(remote_seeds_, endpoint)) return;
-  if (!std::ranges::contains(balanced_seeds_, endpoint)) balanced_seeds_.push_back(endpoint);
+  balanced_seeds_[endpoint] = peer;
   if (!is_isolated_ || is_on_other_host(peer)) {
     return_count_ = 0;
     return;
@@ -147,7 +160,7 @@ void reach_rule::dial_failed(const address& endpoint, bool is_known, error_code 
                              std::string_view reason, time_point now) {
   if (now < started_at_ + start_grace || !std::ranges::contains(remote_seeds_, endpoint)) return;
   const bool seems_stopped = is_known || error == boost::system::errc::connection_refused ||
-                             std::ranges::contains(balanced_seeds_, endpoint);
+                             balanced_seeds_.contains(endpoint);
   if (!is_isolated_ && seems_stopped) return;
   if (!log_limiter_.allows(endpoint.text(), now)) return;
   effects_.lines.push_back(

@@ -21,6 +21,7 @@
 #include "runtime/net/address_choice.hpp"
 #include "runtime/node/membership_log.hpp"
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -87,6 +88,9 @@ class reach_rule {
   /// Returns the seeds or sources behind which there may be hosts that this node has never reached.
   /// `members` is as for `set_reached`. Returns nothing once it has reached another host.
   [[nodiscard]] std::vector<std::string> unreached_seeds(std::span<const address> members) const;
+  /// Returns for each seed the advertised address of the node that is known to be there, or else
+  /// the seed itself.
+  [[nodiscard]] std::vector<address> seed_nodes() const;
   [[nodiscard]] const std::vector<std::string>& lookups() const { return lookups_; }
   /// Returns true while the seeds should be looked up often.
   [[nodiscard]] bool is_searching(time_point now) const {
@@ -111,7 +115,8 @@ class reach_rule {
   const bool owns_address_;  // False behind NAT, and for a loopback address, which always stays.
   std::vector<address> seeds_;
   std::vector<address> remote_seeds_;
-  std::vector<address> balanced_seeds_;  // These are among `remote_seeds_`.
+  /// These are among `remote_seeds_`. Each comes with the node that has answered last.
+  std::map<address, address> balanced_seeds_;
   std::size_t contact_count_ = 0;
   unsigned retry_count_ = 0;   // The retries in this interval.
   unsigned return_count_ = 0;  // The dials in a row that have led back to this host.

@@ -69,6 +69,10 @@ void reach_watch::on_timer(time_point now) {
         fmt::join(rule_.lookups(), ", "));
   }
   rule_.tick(now);
+  // A seed may be a member under another address, which only a dial shows.
+  for (const address& seed : discovery_.listed_seeds()) {
+    if (node_.state().votes().awaits_seed(seed.ip_text())) node_.core().contact(now, seed);
+  }
   execute();
   network_.set_address_lost(rule_.has_lost_address());
 }
@@ -91,6 +95,12 @@ void reach_watch::execute() {
   if (orders.new_address) {
     network_.set_address(*orders.new_address);
     node_.core().move_to(home_.now(), *orders.new_address);
+  }
+  std::vector<address> seeds = rule_.seed_nodes();
+  if (discovery_.lists_self()) seeds.push_back(node_.self().endpoint);
+  if (std::pair listed(std::move(seeds), discovery_.has_lookup()); listed != voting_seeds_) {
+    voting_seeds_ = std::move(listed);
+    node_.core().votes().set_seeds(voting_seeds_.first, voting_seeds_.second);
   }
   for (const address& seed : orders.contacts) node_.core().contact(home_.now(), seed);
 }

@@ -59,6 +59,7 @@ class reach_watch final : private timer, private reach_rule::machine {
   network& network_;
   discovery::discovery& discovery_;
   reach_rule rule_;
+  std::pair<std::vector<membership::address>, bool> voting_seeds_;  // As the votes know them.
   bool has_reported_wait_ = false;
 };
 

@@ -17,6 +17,7 @@ using cluster::service_state;
 
 void service_hub::add(const std::string& name, std::shared_ptr<cluster::service> service) {
   const bool is_listed = service->is_listed();
+  if (service->needs_votes()) core_.votes().set_needed();
   own_services_[name] = {std::move(service), is_listed};
   is_stale_ = true;
   announce_to_all();
@@ -123,10 +124,17 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
   for (const node_id& id : core_.taken_over()) note_held(core_.swim().find(id));
   std::ranges::set_difference(absent_, core_.taken_over(), std::back_inserter(roster.given_up));
   const cluster::service* const service = find(name);
+  const bool follows_votes = service->follows_votes();
+  if (follows_votes) {
+    roster.votes = core_.votes().result();
+    roster.host = host_in(core_.self().metadata);
+  }
   for (const auto& [id, peer_state] : peers_) {
     const auto* const member = core_.swim().find(id);
     if (member == nullptr || core_.has_ended(*member)) continue;
-    if (service->is_relayed() && unreachable_.contains(id)) {
+    if (follows_votes && roster.votes.has_votes && !only_emits(member->record)
+            ? silent_.contains(id)
+            : service->is_relayed() && unreachable_.contains(id)) {
       roster.absent.insert(std::ranges::lower_bound(roster.absent, id), id);
       note_held(member);
       continue;
@@ -143,6 +151,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
     }
     roster.peers.push_back({id, state, peer_state.first_serial, core_.exchange().missed_removal(id),
                             member->record.tag, peer_state.domain});
+    if (follows_votes) roster.peers.back().host = host_in(member->record.metadata);
     if (const std::size_t suffix = service->variant_suffix().size(); suffix != 0 && services)
       roster.peers.back().has_original = services->contains(name.substr(0, name.size() - suffix));
   }
@@ -169,9 +178,26 @@ void service_hub::update_quorum() {
   is_stale_ |= std::exchange(has_quorum_, has_quorum) != has_quorum;
 }
 
+/// Finds the members that the votes count as absent. The return of one ends a partition.
+void service_hub::follow_votes() {
+  std::set<node_id> nodes;
+  for (const auto* member : core_.swim().live()) {
+    if (core_.votes().is_silent(member->record.id) && !core_.has_ended(*member))
+      nodes.insert(member->record.id);
+  }
+  for (const node_id& id : silent_) {
+    if (!nodes.contains(id) && core_.exchange().is_up(id)) merged();
+  }
+  silent_ = std::move(nodes);
+  is_stale_ = true;
+}
+
 /// Gives each service its new roster, if that has changed.
-void service_hub::refresh() {
+void service_hub::refresh(time_point now) {
+  now_ = now;
+  update_unreachable(now);
   update_quorum();
+  if (core_.votes().settle(is_stale_, now)) follow_votes();
   if (!std::exchange(is_stale_, false) && !awaits_lists_) return;
   follow_members();
   for (auto& [name, offer] : own_services_) {
@@ -265,9 +291,7 @@ void service_hub::follow_transfers() {
 }
 
 void service_hub::settle(time_point now) {
-  now_ = now;
-  update_unreachable(now);
-  refresh();
+  refresh(now);
   settle_tunnels(now);
   follow_transfers();
   if (!std::exchange(has_backlog_, false)) return;
@@ -303,9 +327,7 @@ bool service_hub::receive(const node_id& sender, const cluster::message& message
   const auto* const list = std::get_if<cluster::service_list>(&message);
   const auto* const part = std::get_if<cluster::service_data>(&message);
   if (list == nullptr && part == nullptr) return false;
-  now_ = now;
-  update_unreachable(now);
-  refresh();  // A service must know the sender's state before it gets the sender's message.
+  refresh(now);  // A service must know the sender's state before it gets the sender's message.
   const auto peer_entry = peers_.find(sender);
   if (peer_entry == peers_.end()) return true;
   peer& peer_state = peer_entry->second;

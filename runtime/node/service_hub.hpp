@@ -60,7 +60,7 @@ class service_hub {
   /// Updates the rosters at once, because a peer's `roster::peer::missed_removal` has grown.
   void missed_removals() {
     is_stale_ = true;
-    refresh();
+    refresh(now_);
   }
   /// Notes that a member has ended, or was given up, while it had unsent messages.
   void ended_holding(const node_id& peer_id);
@@ -71,6 +71,8 @@ class service_hub {
   /// Handles a message of a peer. Returns false if the message is not for the hub.
   bool receive(const node_id& sender, const cluster::message& message, time_point now);
 
+  /// Tells the services what has changed.
+  void refresh(time_point now);
   /// Tells the services what has changed, and gives the links what they take.
   void settle(time_point now);
   /// Returns true if no message waits for a link.
@@ -107,7 +109,6 @@ class service_hub {
   static constexpr std::size_t early_barriers_max = 4096;
   static constexpr std::size_t large_bytes = std::size_t{32} << 10U;
 
-  void refresh();
   void follow_members();
   void check_scope(const node_id& id, peer& peer_state);
   [[nodiscard]] cluster::roster roster_for(const std::string& name) const;
@@ -115,6 +116,7 @@ class service_hub {
   void announce_to_all();
   [[nodiscard]] cluster::priority priority_of(const cluster::message& message) const;
   void update_quorum();
+  void follow_votes();
   [[nodiscard]] cluster::service_list own_list(bool wants_answer) const;
   [[nodiscard]] cluster::service* find(const std::string& name) const;
   /// Calls `on_progress` of the services that are leaving.
@@ -149,6 +151,8 @@ class service_hub {
   std::uint64_t last_epoch_ = 0;
   /// The members that neither link nor tunnel reaches. Relayed services treat them as down.
   std::set<node_id> unreachable_;
+  /// The members that have been silent for a lease. Services that follow the votes do the same.
+  std::set<node_id> silent_;
   time_point now_{};
   time_point wake_ = time_point::max();
   time_point quorum_check_at_ = time_point::min();

@@ -88,8 +88,7 @@ void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_poin
   const auto message =
       is_next ? wire::read_fields<tunnel_message>(incoming->payload.view()) : std::nullopt;
   if (!message) return;
-  update_unreachable(now);
-  refresh();
+  refresh(now);
   if (!message->part.service.empty())
     return hear(incoming->source, tunnel_to(incoming->source), message->part);
   cluster::service_list list;

@@ -100,6 +100,14 @@ void socket_network::complete(core_settings& settings) {
   gossip.wall_microseconds = wall_microseconds();
   gossip.epoch = store_ ? store_->begin_epoch(gossip.wall_microseconds)
                         : membership::next_epoch(0, gossip.wall_microseconds);
+  // Pods of one machine differ in their host names, and clones of one image in their addresses.
+  settings.votes.host = fmt::format(
+      "{}@{}", machine_name(), settings_.host.empty() ? first_address_.ip_text() : settings_.host);
+  if (!settings_.host_dir.empty()) {
+    host_file_.emplace(home_, settings_.host_dir, [this] { node_->core().votes().saved(); });
+    auto saved = host_file_->load().value_or(quorum::saved_votes{settings.votes.host});
+    settings.votes = {std::move(saved.host), std::move(saved.list), /*has_folder=*/true};
+  }
   settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value() ||
                            (store_ && !store_->peers().empty());
   // A node that only emits must not delay its process, and reports events that have reached nobody.

@@ -15,6 +15,7 @@
 #include "runtime/membership/envelope.hpp"
 #include "runtime/net/gossip_socket.hpp"
 #include "runtime/net/local_routes.hpp"
+#include "runtime/node/host_file.hpp"
 #include "runtime/node/node_network.hpp"
 #include "runtime/node/reach_watch.hpp"
 
@@ -53,6 +54,7 @@ class socket_network final : public node_network,
   void transmit(const membership::member_record& target,
                 const cluster::batch_parts& batch) override;
   void close_link(const membership::member_record& target, error_code error) override;
+  void save(const quorum::saved_votes& content) override { host_file_->save(content); }
 
  private:
   socket_network(lane& home, cluster_settings settings);
@@ -91,6 +93,7 @@ class socket_network final : public node_network,
   links::aead_openssl cipher_;
   membership::envelope envelope_;
   std::unique_ptr<discovery::peer_store> store_;
+  std::optional<host_file> host_file_;
   std::unique_ptr<net::gossip_socket> gossip_;
   std::optional<net::local_routes> routes_;
   std::unique_ptr<links::node_links> links_;

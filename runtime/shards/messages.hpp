@@ -53,7 +53,8 @@ struct report {
   std::uint64_t number = 0;
   std::vector<shard_version> copies{};
   bool has_joined = false;
-  /// The shards that the sender knows were served, but of which it has no whole copy.
+  /// The shards that the sender knows were served, but of which it has no whole copy, or a
+  /// doubted one.
   std::vector<shard_index> served_before{};
 };
 

@@ -49,6 +49,7 @@ void shard_replication::set_roster(const cluster::roster& members) {
   if (digest != placement_.digest() || old_roster.merges != members.merges ||
       old_roster.has_joined != members.has_joined)
     change_view(new_providers);
+  follow_votes(old_roster.votes);
   if (!needs_quorum_ ||
       (old_roster.has_quorum == members.has_quorum && old_roster.has_held == members.has_held))
     return;
@@ -57,6 +58,19 @@ void shard_replication::set_roster(const cluster::roster& members) {
   if (!members.has_quorum || old_roster.has_quorum) return;
   // The quorum is back. Ending the terms makes the callers repeat their unconfirmed writes.
   for (const shard_index i : all_shards) end_term(i);
+}
+
+void shard_replication::follow_votes(const quorum::verdict& old_votes) {
+  const quorum::verdict& votes = roster_.votes;
+  for (const shard_index i : all_shards) {
+    shard_state& state = shards_[i];
+    const bool has_author = state.author == roster_.self || is_provider(state.author);
+    state.is_doubted |= !votes.may_keep() || (votes.side == quorum::standing::tied && !has_author);
+    if (!votes.may_keep()) end_term(i);
+  }
+  if (votes == old_votes) return;
+  needs_survey_ |= blocked_.any();
+  if (!votes.has_votes || (votes.may_take() && !votes.may_return)) blocked_.reset();
 }
 
 // A holder that leaves gives its copy to another node, so its end shows nothing.
@@ -155,6 +169,7 @@ void shard_replication::start_survey(survey_cause cause, const std::set<node_id>
     if (state.stage == phase::foreign || state.stage == phase::serving) continue;
     state.stage = phase::waiting;
     state.copies.clear();
+    state.has_sure_replica = false;
     waiting_.push_back(i);
   }
   unanswered_.clear();
@@ -184,7 +199,7 @@ void shard_replication::on(const node_id& sender, const survey& incoming) {
     if (placement_.holders_of(i).front() != sender) continue;
     shards_[i].writer = sender;
     if (shards_[i].own_copy.term != 0) answer.copies.push_back({i, shards_[i].own_copy});
-    if (!is_whole(shards_[i].own_copy.term) && shards_[i].was_served)
+    if (is_whole(shards_[i].own_copy.term) ? shards_[i].is_doubted : shards_[i].was_served)
       answer.served_before.push_back(i);
   }
   driver_.send(sender, answer);
@@ -195,12 +210,16 @@ void shard_replication::on(const node_id& sender, const report& incoming) {
   if (open_survey == unanswered_.end() || open_survey->second != incoming.number) return;
   unanswered_.erase(open_survey);
   is_roster_confirmed_ |= incoming.has_joined;
-  for (const shard_index i : incoming.served_before) shards_[i].was_served = true;
+  std::bitset<shard_count> unsure;
+  for (const shard_index i : incoming.served_before) unsure[i] = shards_[i].was_served = true;
   std::array<copy_version, shard_count> versions{};
   for (const auto& copy : incoming.copies) versions[copy.shard] = copy.version;
   for (const shard_index i : all_shards) {
     shard_state& state = shards_[i];
-    if (state.stage == phase::waiting && versions[i].term != 0) state.copies[sender] = versions[i];
+    if (state.stage == phase::waiting && versions[i].term != 0) {
+      state.copies[sender] = versions[i];
+      state.has_sure_replica |= !unsure[i];
+    }
     if (versions[i].term != (state.copies.contains(sender) ? state.term : 0)) end_term(i);
   }
 }
@@ -242,7 +261,7 @@ void shard_replication::take_over_waiting() {
 
 bool shard_replication::knows_all_copies() const {
   return unanswered_.empty() && (roster_.has_joined || is_roster_confirmed_) &&
-         !roster_.any(service_state::unknown) &&
+         !roster_.any(service_state::unknown) && roster_.votes.is_agreed() &&
          (reunion_ends_at_ == time_point::max() || roster_.absent.empty());
 }
 
@@ -301,6 +320,10 @@ void shard_replication::take_over(shard_index shard) {
   blocked_[shard] = lacks_quorum()
                         ? !is_orderly
                         : needs_quorum_ && roster_.has_held && (state.is_lost || longest.empty());
+  const bool has_sure_copy =
+      state.has_sure_replica || (state.own_copy.term != 0 && !state.is_doubted);
+  if (const quorum::verdict& votes = roster_.votes; state.is_lost || !has_sure_copy)
+    blocked_[shard] = blocked_[shard] || !votes.may_take() || votes.may_return;
   if (blocked_[shard]) return;
   state.sources.clear();
   state.merged = {};
@@ -310,7 +333,9 @@ void shard_replication::take_over(shard_index shard) {
   }
   ++takeover_count_;
   state.stage = phase::pulling;
-  state.term = needs_quorum_ ? new_term(generation + (lacks_quorum() ? 0 : 1)) : new_term();
+  state.term = needs_quorum_ || roster_.votes.has_votes
+                   ? new_term(generation + (lacks_quorum() ? 0 : 1))
+                   : new_term();
   if (!has_copy && !state.is_lost && providers_.empty()) state.term = new_term(0);
   state.cursor.clear();
   pull_next(shard);
@@ -327,6 +352,8 @@ void shard_replication::pull_next(shard_index shard) {
   if (state.is_lost) ++emptied_count_;
   state.opening = store_.open(shard, state.is_lost);
   state.own_copy = {state.term, 0};
+  state.author = roster_.self;
+  state.is_doubted = false;
   state.has_sent_pages = false;
   copy_next(shard);
 }
@@ -405,6 +432,8 @@ void shard_replication::on(const node_id& sender, const update& incoming) {
   if (state.writer != sender || state.own_copy != incoming.from)
     return driver_.send(sender, confirmation{incoming.shard, incoming.term, {}});
   state.own_copy = incoming.to;
+  state.author = sender;
+  state.is_doubted &= incoming.to.term != incoming.term;
   state.was_served = true;
   if (incoming.to.term != incoming.from.term) note_progress();
   if (incoming.to.term != incoming.from.term && incoming.to.term == incoming.term)

@@ -18,6 +18,10 @@
 // write, and takes over shards only while a node leaves. A shard without a reachable copy waits for
 // the *held* members, which are down or cut off but may return.
 //
+// With `roster::votes`, a term begins only on a side that agrees. A copy is *doubted* once its
+// author may have gone on without it. A shard that has only such copies, or none, is taken over
+// only by a majority that expects no node to return.
+//
 // Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The
 // driver bounds its unconfirmed writes.
 #pragma once
@@ -137,7 +141,8 @@ class shard_replication {
 
   /// The shards whose calls should fail, because they lack the quorum or wait for a held member.
   [[nodiscard]] std::bitset<shard_count> blocked() const {
-    return lacks_quorum() && roster_.has_joined ? ~std::bitset<shard_count>() : blocked_;
+    const bool is_refused = lacks_quorum() || roster_.votes.side == quorum::standing::outnumbered;
+    return is_refused && roster_.has_joined ? ~std::bitset<shard_count>() : blocked_;
   }
 
   /// Returns a counter that grows while copies move between nodes.
@@ -175,6 +180,8 @@ class shard_replication {
   struct shard_state {
     copy_version own_copy;
     node_id writer;  // The only node that may change this copy.
+    node_id author;  // The node that has last changed this copy.
+    bool is_doubted = false;
     route served_at;
     bool was_served = false;
     bool has_lone_writes = false;   // This node has answered writes before it met another node.
@@ -185,6 +192,7 @@ class shard_replication {
     std::uint64_t term = 0;
     std::vector<node_id> replicas;
     std::map<node_id, copy_version> copies;  // The versions of the other nodes' copies.
+    bool has_sure_replica = false;           // One of those copies is not doubted.
     std::vector<node_id> sources;            // The nodes left to pull from; the last is current.
     copy_version merged;  // The version that this node's copy has after the pulls.
     bytes opening;
@@ -194,6 +202,7 @@ class shard_replication {
   };
 
   void change_view(const std::set<node_id>& after_loss);
+  void follow_votes(const quorum::verdict& old_votes);
   void forget(const node_id& peer_id);
   void count_unreachable();
   void end_term(shard_index shard);

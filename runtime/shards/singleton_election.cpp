@@ -214,9 +214,11 @@ void singleton_election::advance(own_singleton& singleton, time_point now,
     singleton.until = now + end_time_;
     output.stops.push_back(name);
   }
-  const bool is_chosen = choice && choice->first == roster_.self && !is_elsewhere(name, running) &&
-                         !is_elsewhere(name, stopping);
-  if (singleton.phase == idle && is_chosen) enter(singleton, claiming, now + patience);
+  const bool is_chosen = choice && choice->first == roster_.self && roster_.votes.may_take() &&
+                         !is_elsewhere(name, running) && !is_elsewhere(name, stopping);
+  // With votes, a silent rival leaves the roster before the wait for it ends.
+  if (singleton.phase == idle && is_chosen)
+    enter(singleton, claiming, now + (roster_.votes.has_votes ? 3 : 1) * patience);
   if (singleton.phase == claiming && !is_chosen) enter(singleton, idle);
   if (singleton.phase == claiming && (now >= singleton.until || is_claim_granted(singleton))) {
     enter(singleton, running);

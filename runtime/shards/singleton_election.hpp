@@ -11,7 +11,8 @@
 // claim and are idle, so two nodes that can talk never both start one. To stop, it waits until the
 // callers have answered, because their answers follow their last messages.
 //
-// After a partition, an instance ends as soon as its node hears of a higher fence.
+// An instance starts only on a side that may take over, and ends with its node's lease. If all
+// sides serve, it ends as soon as its node hears of a higher fence.
 //
 // Pure. Peers without the service are ignored.
 // Limits: `offers_max` singletons on one node, and `names_max` in the cluster. A node waits
@@ -112,7 +113,9 @@ class singleton_election {
   void agree(time_point now);
   void advance(own_singleton& singleton, time_point now, std::uint64_t wall_microseconds,
                orders& output);
-  [[nodiscard]] bool may_run() const { return roster_.has_joined && roster_.has_quorum; }
+  [[nodiscard]] bool may_run() const {
+    return roster_.has_joined && roster_.has_quorum && roster_.votes.may_keep();
+  }
   /// Returns the node that should start the next instance, with its stage.
   [[nodiscard]] std::optional<std::pair<node_id, node_stage>> first_choice(
       const own_singleton& singleton) const;

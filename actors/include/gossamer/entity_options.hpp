@@ -68,12 +68,14 @@ struct entity_options {
   /// `save`. Without this hook, erasing an entity calls `save` with a new `State`.
   std::function<bool(const std::string& key, std::uint64_t fence)> erase{};
   /// If true, a node that hears from fewer than `cluster_options::members_min` members runs no call
-  /// and no timer. With a majority as that minimum, a partition loses no answered call. This option
-  /// needs `copies` above 1, and no store.
+  /// and no timer, whatever the votes of hosts allow. It needs `copies` above 1, and no store.
   bool needs_quorum = false;
   /// Keeps the states and timers in the server's `options::store`, in place of all hooks above. A
   /// key then has at most 1,024 bytes.
   bool uses_store = false;
+  /// If true, the entities of absent hosts begin empty instead of being refused, also on both
+  /// halves of a cluster. This suits states that matter less than an answer, such as a cache.
+  bool serves_in_tie = false;
 };
 
 }  // namespace gossamer

@@ -50,6 +50,9 @@ enum class errc {
 namespace detail {
 /// Returns the `errc::lane_full` for which `was_partly_sent` is true.
 [[nodiscard]] error_code partly_sent() noexcept;
+/// Return an `errc::entity_unavailable` whose `failure` names this cause.
+[[nodiscard]] error_code no_majority() noexcept;
+[[nodiscard]] error_code owner_absent() noexcept;
 /// Returns an `errc::call_cycle` whose `failure` shows the text `entities`. Only the texts of the
 /// latest 1,024 such errors are kept.
 [[nodiscard]] error_code call_cycle(std::string entities);

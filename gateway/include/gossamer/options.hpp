@@ -92,8 +92,8 @@ struct cluster_options {
   std::string label{};
   /// Sets how fast a dead node is noticed: `default`, `fast` for a quiet LAN, or `wan`.
   std::string profile = "default";
-  /// If set, the node remembers the members in this folder for its next start. No other node may
-  /// use the folder.
+  /// If set, the node remembers the members and the voting hosts in this folder for its next start.
+  /// No other node may use the folder.
   std::string state_dir{};
   /// If set, this folder has the socket through which `gossamer members`, `leave` and `keyring` ask
   /// this node. Only the user of this process may use it.
@@ -148,6 +148,12 @@ struct cluster_options {
   /// there. They may then miss a socket that has just joined on another node, unless that node has
   /// waited for `join_synced`. If false, they go to all nodes, which costs more with each node.
   bool filter_by_room = false;
+  /// If true on any member, every side of a partition serves all entities, singletons and affinity
+  /// keys, and one side's changes are lost afterwards. If false, the hosts vote.
+  bool all_sides_serve = false;
+  /// The folder for the list of voting hosts, in place of `state_dir`. The nodes of one host may
+  /// share it. The `gossamer` program and the npm package set it.
+  std::string host_dir{};
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

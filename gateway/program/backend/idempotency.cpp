@@ -33,7 +33,8 @@ idempotency_keys::idempotency_keys(server& io)
     : tables_(io.entities<idempotency_table>(
           "idempotency keys", {.idle_after = milliseconds(idempotency_table::remembered_ms),
                                .timeout = owner_timeout,
-                               .copies = 2})) {
+                               .copies = 2,
+                               .serves_in_tie = true})) {
   const auto nodes_count = std::make_shared<std::atomic<std::size_t>>(1);
   io.cluster().on_member([&io, nodes_count](const member&) {
     *nodes_count =

@@ -248,6 +248,7 @@ void worker_group::configure(cluster_options& options, bool only_emits) {
   own_address.port = first_free_port(net::parse_host_and_port(options.listen)->host, lowest_port);
   if (own_address.port != shared_port) options.spare_listen = own_address.text();
   options.name = with_suffix(options.name, mark, own_address.port);
+  options.host_dir = options.state_dir;
   if (!options.state_dir.empty()) options.state_dir += fmt::format("/{}", own_address.port);
   if (auto advertised = net::parse_host_and_port(options.advertise, shared_port);
       advertised && advertised->endpoint) {

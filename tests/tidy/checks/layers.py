@@ -11,13 +11,14 @@ TABLE = {
     "runtime/base": ((), ("files", "openssl")),
     "runtime/membership": (("runtime/base",), ()),
     "runtime/directory": (("runtime/base",), ()),
-    "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
+    "runtime/quorum": (("runtime/base",), ()),
+    "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory", "runtime/quorum"), ()),
     "runtime/recovery": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
-    "runtime/affinity": (("runtime/base", "runtime/cluster"), ()),
+    "runtime/affinity": (("runtime/base", "runtime/quorum", "runtime/cluster"), ()),
     "runtime/presence": (("runtime/base", "runtime/cluster"), ()),
     "runtime/revocation": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
-    "runtime/shards": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
-    "runtime/entities": (("runtime/base", "runtime/cluster", "runtime/shards"), ()),
+    "runtime/shards": (("runtime/base", "runtime/directory", "runtime/quorum", "runtime/cluster"), ()),
+    "runtime/entities": (("runtime/base", "runtime/quorum", "runtime/cluster", "runtime/shards"), ()),
     "runtime/store": (("runtime/base", "runtime/revocation"), ("thread",)),
     "runtime/history": (("runtime/base", "runtime/directory", "runtime/cluster", "runtime/shards", "runtime/store"), ()),
     "runtime/sync": (("runtime/base",), ("thread",)),
@@ -86,7 +87,7 @@ SERVERLESS = ("runtime/base", "runtime/sync", "gateway/outbound", "gateway/token
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto")}
 PARTS |= {f"runtime/history/{part}": "runtime/history" for part in ("database", "memory")}
-PURE = ("runtime/affinity",
+PURE = ("runtime/affinity", "runtime/quorum",
         "runtime/membership", "runtime/directory", "runtime/cluster", "runtime/recovery", "runtime/presence",
         "runtime/revocation", "runtime/shards", "runtime/entities", "runtime/history",
         "actors/socketio", "gateway/engineio", "gateway/websocket")

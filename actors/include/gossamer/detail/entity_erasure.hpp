@@ -114,7 +114,8 @@ template <class State>
        std::move(options.due_keys),
        std::move(options.erase),
        options.needs_quorum,
-       options.uses_store},
+       options.uses_store,
+       options.serves_in_tie},
       []() -> std::shared_ptr<void> { return std::make_shared<State>(); },
       [](const void* state, std::vector<bytes>& attachments) {
         return to_json(*static_cast<const State*>(state), &attachments);

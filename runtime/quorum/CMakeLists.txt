@@ -1,0 +1,3 @@
+add_library(gossamer_quorum STATIC host_list.cpp host_votes.cpp)
+gossamer_library(gossamer_quorum)
+target_link_libraries(gossamer_quorum PUBLIC gossamer_base)
