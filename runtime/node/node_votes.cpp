@@ -33,8 +33,7 @@ void node_votes::set_seeds(std::span<const membership::address> seeds, bool has_
   for (const membership::address& seed : seeds) {
     if (seed.is_v4() == own_address.is_v4()) addresses.insert(seed.ip_text());
   }
-  const bool names_others = addresses.size() > addresses.count(own_address.ip_text());
-  host_votes::set_seeds(std::move(addresses), has_lookup || names_others);
+  host_votes::set_seeds(std::move(addresses), has_lookup);
 }
 
 void node_votes::refused_by(const membership::member_record& peer) {

@@ -82,10 +82,10 @@ void host_votes::set_view(const vote_view& view, time_point now) {
   }
 }
 
-void host_votes::set_seeds(std::set<std::string> addresses, bool is_platform) {
-  if (addresses != seeds_ || is_platform != is_platform_) wake_ = time_point::min();
+void host_votes::set_seeds(std::set<std::string> addresses, bool has_lookup) {
+  if (addresses != seeds_ || has_lookup != has_lookup_) wake_ = time_point::min();
   seeds_ = std::move(addresses);
-  is_platform_ = is_platform;
+  has_lookup_ = has_lookup;
 }
 
 void host_votes::ask_side_again() {
@@ -332,7 +332,9 @@ bool host_votes::may_found(const survey& side, time_point now) {
     return side.hosts.contains(name) && side.hosts.at(name).is_trusted &&
            std::ranges::contains(list_.hosts.voters, name);
   };
-  const bool is_replaced = is_platform_ && !was_majority_ && missing_seeds().empty() &&
+  // A few fixed seeds say nothing about the other hosts.
+  const bool names_all = has_lookup_ || seeds_.size() >= std::max(2UZ, list_.hosts.voters.size());
+  const bool is_replaced = names_all && !was_majority_ && missing_seeds().empty() &&
                            std::ranges::any_of(side.hosts, [&](const auto& host) {
                              return host.second.is_seed && !is_old(host.first);
                            });

@@ -91,8 +91,8 @@ class host_votes {
   void set_leaving();
   void set_view(const vote_view& view, time_point now);
   /// Takes the IP addresses of the hosts that the sources of seeds name, including this one.
-  /// `is_platform` is false if those could never name another host.
-  void set_seeds(std::set<std::string> addresses, bool is_platform);
+  /// `has_lookup` is false if they are fixed.
+  void set_seeds(std::set<std::string> addresses, bool has_lookup);
   void receive(vote_status status, time_point now);
   /// Reports a proof that the node has ended: its goodbye, its next boot, or a refusal on its host.
   void ended(const node_id& peer_id);
@@ -175,7 +175,7 @@ class host_votes {
   bool is_leaving_ = false;
   bool has_voteless_ = false;
   std::set<std::string> seeds_;
-  bool is_platform_ = false;
+  bool has_lookup_ = false;
   std::map<node_id, peer> peers_;
 
   host_list list_;
