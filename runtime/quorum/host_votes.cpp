@@ -131,7 +131,7 @@ void host_votes::adopt(const vote_status& status, time_point now) {
     if (is_foreign && state_.presence > theirs.presence) {
       list_.stamp.founded = theirs.stamp.founded + 1;
     } else {
-      if (is_foreign && state_.side == standing::majority) free_until_ = now + lease_time();
+      if (is_foreign && was_majority_) free_until_ = now + lease_time();
       list_.stamp = theirs.stamp;
       list_.hosts = status.hosts;
     }
