@@ -380,7 +380,14 @@ void host_votes::lead(const survey& side, time_point now) {
   const bool is_final = hosts.next.empty() && wanted == hosts.voters;
   const auto has_list = [&stamp](const peer& entry) { return entry.last.state.stamp == stamp; };
   const bool is_known = std::ranges::all_of(present_peers(), has_list);
-  is_resigning_ = was_majority_ && !side.hosts.at(self_.host).stays && !(is_final && is_known);
+  // Nodes of one host that stop together must not each leave the vote to the other.
+  const auto may_rely_on_this = [this](const peer& entry) {
+    return entry.member.host == self_.host && entry.last.echo_serial < state_serial_;
+  };
+  is_resigning_ =
+      was_majority_ && is_leaving_ && !is_on_one_host_ &&
+      (side.hosts.at(self_.host).stays ? std::ranges::any_of(present_peers(), may_rely_on_this)
+                                       : !is_final || !is_known);
   if (!is_known) return;
   bool is_unanimous = state_.side == standing::majority && state_.is_saved;
   bool has_founder = state_.may_found;
