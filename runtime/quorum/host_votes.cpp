@@ -502,7 +502,9 @@ vote_report host_votes::report(time_point now) const {
                        ? missing_since_ | std::views::keys | std::ranges::to<std::vector>()
                        : missing_seeds();
   std::set<std::string> unfenced;
-  if (!was_majority_) unfenced.insert(result.missing.begin(), result.missing.end());
+  // Another node may have missed a voter for a shorter time than this one, or know more of it.
+  if (!was_majority_ || verdict_.may_return)
+    unfenced.insert(result.missing.begin(), result.missing.end());
   for (const auto& [id, entry] : peers_) {
     if (!entry.is_present && !entry.has_ended && now < entry.absent_since + unfenced_time())
       unfenced.insert(entry.member.host);
