@@ -1,5 +1,6 @@
 add_library(gossamer_gateway STATIC
   control/control_socket.cpp control/inventory.cpp control/members_text.cpp control/server_inventory.cpp control/text_table.cpp
+  control/votes_text.cpp
   cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp
   cluster/shared_node.cpp cluster/node_loads.cpp
   cluster/secret.cpp cluster/shared_tickets.cpp cluster/terms.cpp

@@ -33,6 +33,7 @@ class copied_history final : public history_driver, private room_history::histor
   void on_message(const node_id& sender, bytes message) override;
   void on_lost(const node_id& peer_id) override;
   void on_pause() override;
+  [[nodiscard]] bool needs_votes() const override { return true; }  // Only `forget` asks them.
   void on_progress() override { core().on_progress(); }
   void on_begin_leave() override;
   [[nodiscard]] bool has_left() const override { return core_.has_left(); }

@@ -33,6 +33,9 @@ class history_driver : public node::service_driver,
                        private lane_readers::source {
  public:
   const bool has_store;
+  /// Returns true while this node is on a partition's smaller side. It is empty for a history in a
+  /// store, which all sides share. Set it before `start`. Runs on: any thread.
+  std::function<bool()> is_outnumbered;
   [[nodiscard]] const history_options& options() const { return options_; }
   [[nodiscard]] history_status status() const;
   /// Makes a write or a read. `done` runs on the caller's lane, or else on the first lane. After

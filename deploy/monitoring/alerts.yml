@@ -29,6 +29,13 @@ groups:
         annotations:
           summary: "A node sees only {{ $value }} of the running nodes, with itself"
           description: "Compare gossamer members on the nodes; check their secret, seeds and firewall."
+      - alert: GossamerNoMajority
+        expr: gossamer_cluster_majority == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no majority of the voting hosts"
+          description: "gossamer members names the missing hosts. Bring them back, or run gossamer ended if they are off for good."
       - alert: GossamerNodeRestarts
         expr: changes(process_start_time_seconds{job="gossamer"}[15m]) > 2
         labels: {severity: warning}
@@ -46,7 +53,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost calls to entities of the type {{ $labels.type }}"
-          description: "Two nodes ran one entity, as in a partition. The log names the key; see needs_quorum in docs/entities.md."
+          description: "Two nodes ran one entity, as after a long partition. The log names the key; see docs/reference/partitions.md."
       - alert: GossamerEntitiesUnderreplicated
         expr: gossamer_entity_shards_underreplicated > 0
         for: 5m

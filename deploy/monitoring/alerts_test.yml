@@ -59,6 +59,18 @@ tests:
               description: "Compare gossamer members on the nodes; check their secret, seeds and firewall."
   - interval: 1m
     input_series:
+      - {series: 'gossamer_cluster_majority{job="gossamer", instance="bad"}', values: 1x10 0x10}
+      - {series: 'gossamer_cluster_majority{job="gossamer", instance="good"}', values: 1x13 0 0 1x5}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerNoMajority
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad reaches no majority of the voting hosts"
+              description: "gossamer members names the missing hosts. Bring them back, or run gossamer ended if they are off for good."
+  - interval: 1m
+    input_series:
       - {series: 'process_start_time_seconds{job="gossamer", instance="bad"}', values: 1+1x20}
       - {series: 'process_start_time_seconds{job="gossamer", instance="good"}', values: 1x8 2x12}
     alert_rule_test:
@@ -92,7 +104,7 @@ tests:
           - exp_labels: {severity: warning, job: gossamer, instance: bad, type: doc}
             exp_annotations:
               summary: "bad has lost calls to entities of the type doc"
-              description: "Two nodes ran one entity, as in a partition. The log names the key; see needs_quorum in docs/entities.md."
+              description: "Two nodes ran one entity, as after a long partition. The log names the key; see docs/reference/partitions.md."
   - interval: 1m
     input_series:
       - {series: 'gossamer_link_open{job="gossamer", instance="bad", peer="b"}', values: 1x5 0x15}

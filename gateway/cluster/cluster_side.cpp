@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <ranges>
 #include <stdexcept>
 #include <utility>
 
@@ -98,6 +99,20 @@ cluster_side::caller in_order(cluster_side::caller call) {
       };
 }
 
+std::vector<std::string> unfenced_names(const node::cluster_view& view) {
+  std::vector<std::string> names;
+  for (const std::string& host : view.hosts.unfenced) {
+    const std::size_t earlier_count = names.size();
+    for (const node::member_view& peer : view.members | std::views::drop(1)) {
+      if (!peer.linked && peer.state != membership::status::left &&
+          node::host_in(peer.record.metadata) == host)
+        names.push_back(peer.record.name);
+    }
+    if (names.size() == earlier_count) names.push_back(host);
+  }
+  return names;
+}
+
 }  // namespace
 
 cluster_side::cluster_side(lane_group& lanes, caller call, std::shared_ptr<remote_actors> actors)
@@ -117,6 +132,7 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& options,
                                            self->owners_->update(*self->view());
                                          if (self->serves_actors_)
                                            self->stable_actors_->update(*self->view());
+                                         if (self->is_fenced()) self->call_(self->close_clients_);
                                        }};
   auto entered = shared_node::enter(lanes, options, scope, network, actors_, listener);
   if (!entered) throw std::invalid_argument("option " + entered.error().text);
@@ -204,6 +220,23 @@ http::ticket_key_source cluster_side::ticket_keys() const {
     if (view == nullptr) return std::make_shared<const http::ticket_keys>();
     return tickets->keys(view->ticket_secrets, std::chrono::microseconds(wall_microseconds()));
   };
+}
+
+void cluster_side::fence(std::function<void()> close_clients) {
+  close_clients_ = std::move(close_clients);
+  has_fence_ = true;
+}
+
+bool cluster_side::is_fenced() const {
+  const auto snapshot = has_fence_ ? view() : nullptr;
+  return snapshot != nullptr && snapshot->hosts.is_cut_off;
+}
+
+// A request can end with a node that refuses connections before the view has that node.
+void cluster_side::find_unfenced(std::function<void(std::vector<std::string>)> done) const {
+  if (view() == nullptr) return done({});
+  node_->when_viewed(
+      [owner = node_, done = std::move(done)] { done(unfenced_names(*owner->latest())); });
 }
 
 void cluster_side::on_member(std::function<void(const member&)> callback) {

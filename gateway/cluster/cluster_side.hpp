@@ -101,6 +101,14 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   }
   /// Returns the keys that all nodes use for TLS session tickets, or nothing without a cluster.
   [[nodiscard]] http::ticket_key_source ticket_keys() const;
+  /// Fences this server, which means that it is unready while `vote_report::is_cut_off`. Meanwhile
+  /// `close_clients` runs on the first lane, at least once a second. Call it once.
+  void fence(std::function<void()> close_clients);
+  /// Returns true while the server must have no clients, because of `fence`.
+  [[nodiscard]] bool is_fenced() const;
+  /// Finds the absent nodes that may still serve clients, if all servers `fence` themselves. A host
+  /// stands in for nodes that this one does not know. `done` runs on any thread.
+  void find_unfenced(std::function<void(std::vector<std::string>)> done) const;
   void on_member(std::function<void(const member&)> callback);
   void on_gap(std::function<void(const gap&)> callback);
   /// `on_gap` sets this flag, which the server shares.
@@ -133,6 +141,8 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   std::atomic<bool> serves_actors_{false};
   std::atomic<bool> is_connected_{false};
   std::atomic<bool> has_left_{false};
+  std::atomic<bool> has_fence_{false};
+  std::function<void()> close_clients_;  // It is set before `has_fence_`.
 
   log_limiter log_limiter_;
   std::mutex mutex_;

@@ -4,12 +4,14 @@
 
 #include "gateway/cluster/terms.hpp"
 #include "gateway/control/members_text.hpp"
+#include "gateway/control/votes_text.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/lanes/left_behind.hpp"
 
 #include <algorithm>
 #include <cstdlib>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <map>
 #include <utility>
 
@@ -161,7 +163,8 @@ result<void> shared_node::start() {
   }
   started_ = true;
   if (sockets_ != nullptr && !options_.control_dir.empty()) {
-    control_.emplace(lanes_, *sockets_, [this] { return latest(); }, [this] { return servers(); });
+    control_.emplace(
+        lanes_, *node_, *sockets_, [this] { return latest(); }, [this] { return servers(); });
     control_->listen(options_.control_dir, latest()->members.front().record.name,
                      !options_.spare_listen.empty());
   }
@@ -288,6 +291,12 @@ void shared_node::set_clientless(bool is_clientless) {
   });
 }
 
+// The second post runs in a later turn than whatever the service lane was doing at the first.
+void shared_node::when_viewed(std::function<void()> done) {
+  (void)lanes_.service().post(
+      [done = std::move(done)](lane& current_lane) { (void)current_lane.post(done); });
+}
+
 void shared_node::leave(const std::string& scope) {
   const std::lock_guard lock(mutex_);
   std::erase_if(users_, [&](const user& server) { return server.scope == scope; });
@@ -375,6 +384,23 @@ void shared_node::end(time_point until) {
 
 // -- what the node says ---------------------------------------------------------------------------
 
+/// Logs who votes, and when this side loses or regains its majority. The states between those last
+/// only moments at each change of members, so they are not logged.
+void shared_node::log_votes(const node::cluster_view* before, const node::cluster_view& after) {
+  const logger& log = lanes_.options().log;
+  const quorum::verdict& votes = after.hosts.votes;
+  const auto& voters = votes.list.voters;
+  if (before != nullptr && voters != before->hosts.votes.list.voters && !voters.empty() &&
+      voters.size() + before->hosts.votes.list.voters.size() > 1)
+    log.info("cluster: the voting hosts are {}", fmt::join(voters, ", "));
+  const bool is_settled = votes.is_agreed() || votes.side == quorum::standing::outnumbered;
+  if (!after.is_member || !is_settled || std::exchange(logged_side_, votes.side) == votes.side)
+    return;
+  if (votes.may_take()) return log.info("cluster: this node no longer waits for other hosts");
+  log.warn("cluster: this side is {}: {}", control::side_name(votes.side),
+           control::wait_text(after.hosts));
+}
+
 /// Publishes a new view of the cluster, once in a turn however many members have changed.
 void shared_node::flush() {
   if (node_ == nullptr) return;
@@ -384,9 +410,13 @@ void shared_node::flush() {
   const auto actor_messages = actors_->counted();
   view.actor_messages = {actor_messages.sent, actor_messages.received, actor_messages.refused};
   log_reach(lanes_.options().log, latest().get(), view);
+  log_votes(latest().get(), view);
   add_namesakes(changes_, view);
+  // The others count on the time at which a node without a lease is cut off.
+  const bool nears_cut_off =
+      view.has_joined && !view.hosts.votes.may_keep() && !view.hosts.is_cut_off;
   auto snapshot = std::make_shared<const node::cluster_view>(std::move(view));
-  lanes_.service().arm(*this, publish_interval);
+  lanes_.service().arm(*this, nears_cut_off ? publish_interval / 10 : publish_interval);
   std::vector<listener> subscribers;
   {
     const std::lock_guard lock(mutex_);

@@ -85,6 +85,9 @@ class shared_node final : private timer,
   void drain(const std::string& scope);
   /// See `cluster_side::set_clientless`.
   void set_clientless(bool is_clientless);
+  /// Calls `done` on the service lane when `latest` shows what the node has done so far. Any
+  /// thread.
+  void when_viewed(std::function<void()> done);
   /// Removes the server with this scope. After the last server, the node tells the other nodes that
   /// it leaves, and `end` ends it.
   void leave(const std::string& scope);
@@ -115,6 +118,7 @@ class shared_node final : private timer,
   void notify_actors(const membership::notice& notice);
   void say_goodbye_when_idle();
   void follow_user_secret();
+  void log_votes(const node::cluster_view* before, const node::cluster_view& after);
   void flush() override;
   void on_timer(time_point now) override;
 
@@ -142,6 +146,7 @@ class shared_node final : private timer,
   std::optional<goodbye> goodbye_;  // Set while the goodbye waits for the last messages.
   std::vector<member> changes_;     // Changed members, whose handlers wait for the next view.
   bool is_member_ = true;
+  quorum::standing logged_side_ = quorum::standing::majority;
 
   mutable std::mutex mutex_;
   std::vector<user> users_;

@@ -6,6 +6,7 @@
 #include "runtime/base/small_file.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 
+#include <cstdlib>
 #include <fmt/format.h>
 #include <utility>
 
@@ -121,7 +122,11 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options,
       return setup_error{text.error().text};
   }
   settings.state_dir = options.state_dir;
-  settings.host_dir = options.host_dir.empty() ? options.state_dir : options.host_dir;
+  // `gossamer cluster` gives each of its nodes a folder, and names the first one for all.
+  const char* const shared_folder = ::secure_getenv("GOSSAMER_INTERNAL_HOST_DIR");
+  settings.host_dir = !options.host_dir.empty()  ? options.host_dir
+                      : shared_folder != nullptr ? shared_folder
+                                                 : options.state_dir;
   settings.all_sides_serve = options.all_sides_serve;
   settings.timing = timing_of(options.profile);
   settings.lane_dead = options.lane_dead;

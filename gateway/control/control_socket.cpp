@@ -5,17 +5,21 @@
 
 #include "gateway/control/draining_workers.hpp"
 #include "gateway/control/members_text.hpp"
+#include "gateway/control/votes_text.hpp"
 #include "gateway/http/listener.hpp"
 #include "runtime/base/aligned_time.hpp"
 #include "runtime/base/log_field.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
+#include "runtime/node/cluster_node.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <future>
 #include <iterator>
 #include <sys/stat.h>
@@ -102,6 +106,20 @@ void name_key_holder(const application_hooks& application, const http::routed_re
   });
 }
 
+/// Declares that the hosts in the request's body have ended. Runs on: the service lane.
+void end_hosts(node::cluster_node& own_node, const logger& log, const http::routed_request& request,
+               http::responder& response) {
+  const auto names = from_json<std::vector<std::string>>(request.body());
+  if (!names) return response.status(400).send(names.error().message() + "\n");
+  const std::set hosts(names->begin(), names->end());
+  if (const auto refusal =
+          refusal_to_end(own_node.view().hosts, hosts, request.query("yes").has_value()))
+    return response.status(409).send(*refusal + "\n");
+  own_node.core().votes().declare_ended(hosts, wall_microseconds());
+  log.warn("cluster: an operator has declared these hosts ended: {}", fmt::join(hosts, ", "));
+  response.send(fmt::format("the cluster goes on without {}\n", fmt::join(hosts, ", ")));
+}
+
 }  // namespace
 
 std::optional<std::string> make_private_folder(const std::string& folder) {
@@ -160,12 +178,16 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
   });
 }
 
-control_socket::control_socket(lane_group& lanes, node::socket_network& network,
-                               const view_source& latest_view, const server_source& servers)
+control_socket::control_socket(lane_group& lanes, node::cluster_node& own_node,
+                               node::socket_network& network, const view_source& latest_view,
+                               const server_source& servers)
     : control_socket(lanes, servers, lanes.options().log) {
   is_single_ = false;
   add_routes(network, latest_view);
   add_explanations(latest_view, servers);
+  routes_.post("/ended", [&own_node, &lanes](const auto& request, auto& response) {
+    end_hosts(own_node, lanes.options().log, request, response);
+  });
   routes_.post("/rebalance", [servers](const auto& request, auto& response) {
     auto close_counts = from_json<clients_by_node>(request.body());
     if (!close_counts) return response.status(400).send(close_counts.error().message() + "\n");
@@ -182,10 +204,15 @@ void control_socket::add_routes(node::socket_network& network, const view_source
   routes_.get("/members", [latest_view](const auto& request, auto& response) {
     const auto view = latest_view();
     std::vector<member> members;
-    for (const auto& peer : view->members) members.push_back(public_member(peer));
+    member_hosts hosts{view->hosts};
+    for (const auto& peer : view->members) {
+      members.push_back(public_member(peer));
+      if (const auto host = node::host_in(peer.record.metadata); !host.empty())
+        hosts.names_by_id.emplace(members.back().id, host);
+    }
     const drains_by_id drains = draining_workers::of_process().get();
-    if (request.query("json")) return response.json(members_json(members, drains) + "\n");
-    response.send(members_table(members, std::chrono::system_clock::now(), drains));
+    if (request.query("json")) return response.json(members_json(members, drains, hosts) + "\n");
+    response.send(members_table(members, std::chrono::system_clock::now(), drains, hosts));
   });
   routes_.get("/keys", [&network](const auto&, auto& response) {
     response.send(network.key_names() + "\n");

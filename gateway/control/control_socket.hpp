@@ -10,6 +10,7 @@
 //     GET /explain/sid/SID    says which node has made a session
 //     POST /rebalance         closes clients; `inventory::shed` defines the body and the answer
 //     POST /leave             sends SIGTERM to the process, which then leaves the cluster
+//     POST /ended             declares the hosts of a JSON array ended; it needs ?yes=1
 //     POST /trace             takes a `trace_filter`, and returns the trace's new lines
 //     POST /emit              sends the event of an `emit_request`
 //     POST /key               names the holder of the affinity key in its body; ?json=1 gives JSON
@@ -55,10 +56,10 @@ class control_socket final : private timer {
   /// Makes the socket of a server without a cluster.
   control_socket(lane_group& lanes, const server_source& servers,
                  const logger& log = logger::none());
-  /// Makes the socket of a cluster node. `network` must outlive the connections, which `close`
-  /// ends.
-  control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest_view,
-                 const server_source& servers);
+  /// Makes the socket of a cluster node. `own_node` and `network` must outlive the connections,
+  /// which `close` ends.
+  control_socket(lane_group& lanes, node::cluster_node& own_node, node::socket_network& network,
+                 const view_source& latest_view, const server_source& servers);
   ~control_socket() override;
 
   /// Listens at `folder/NAME.sock`, and makes the folder if necessary. A failure is only logged,

@@ -2,6 +2,7 @@
 #include "gateway/control/members_text.hpp"
 
 #include "gateway/control/text_table.hpp"
+#include "gateway/control/votes_text.hpp"
 #include "gossamer/json_string.hpp"
 #include "runtime/links/verdict.hpp"
 #include "runtime/node/cluster_view.hpp"
@@ -10,6 +11,8 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <ranges>
 #include <vector>
 
 namespace gossamer::control {
@@ -26,11 +29,17 @@ const drain_counts* drain_of(const member& peer, const drains_by_id& drains) {
   return entry == drains.end() || peer.state != member_state::up ? nullptr : &entry->second;
 }
 
-std::string json_of(const member& peer, const drains_by_id& drains) {
-  std::string drain_json;
+std::string json_of(const std::vector<std::string>& names) {
+  return fmt::format("[{}]", fmt::join(names | std::views::transform(in_quotes), ","));
+}
+
+std::string json_of(const member& peer, const drains_by_id& drains, const member_hosts& hosts) {
+  std::string optional_fields;
+  if (const auto host = hosts.names_by_id.find(peer.id); host != hosts.names_by_id.end())
+    optional_fields = R"(,"host":)" + in_quotes(host->second);
   if (const drain_counts* const drain = drain_of(peer, drains)) {
-    drain_json = fmt::format(R"(,"draining":{{"keys":{},"clients":{}}})", drain->key_count,
-                             drain->client_count);
+    optional_fields += fmt::format(R"(,"draining":{{"keys":{},"clients":{}}})", drain->key_count,
+                                   drain->client_count);
   }
   const auto since =
       std::chrono::duration_cast<std::chrono::milliseconds>(peer.since.time_since_epoch());
@@ -39,7 +48,7 @@ std::string json_of(const member& peer, const drains_by_id& drains) {
       R"("round_trip_us":{},"queued_bytes":{}{}}})",
       in_quotes(peer.name), peer.id, peer.address, text(peer.state), peer.leaving, peer.linked,
       since.count(), in_quotes(peer.version), peer.round_trip.count(), peer.queued_bytes,
-      drain_json);
+      optional_fields);
 }
 
 std::string bytes_text(std::size_t bytes) {
@@ -103,23 +112,36 @@ member public_member(const node::member_view& view) {
           view.record.leaving};
 }
 
-std::string members_json(std::span<const member> members, const drains_by_id& drains) {
+std::string members_json(std::span<const member> members, const drains_by_id& drains,
+                         const member_hosts& hosts) {
   if (members.empty()) return R"({"self":null,"members":[]})";
   std::string list;
-  for (const member& peer : members) list += (list.empty() ? "" : ",") + json_of(peer, drains);
-  return fmt::format(R"({{"self":{},"members":[{}]}})", json_of(members.front(), drains), list);
+  for (const member& peer : members)
+    list += (list.empty() ? "" : ",") + json_of(peer, drains, hosts);
+  const quorum::verdict& votes = hosts.report.votes;
+  const std::string hosts_field =
+      fmt::format(R"(,"hosts":{{"voters":{},"missing":{},"side":"{}"}})",
+                  json_of(votes.list.voters), json_of(hosts.report.missing), side_name(votes.side));
+  return fmt::format(R"({{"self":{},"members":[{}]{}}})", json_of(members.front(), drains, hosts),
+                     list, votes.has_votes ? hosts_field : "");
 }
 
 std::string members_table(std::span<const member> members,
-                          std::chrono::system_clock::time_point now, const drains_by_id& drains) {
+                          std::chrono::system_clock::time_point now, const drains_by_id& drains,
+                          const member_hosts& hosts) {
   std::vector<std::vector<std::string>> rows{
       {"NAME", "ADDRESS", "STATE", "SINCE", "VERSION", "ROUND TRIP", "LINK", "QUEUED"}};
   if (!drains.empty()) rows.front().insert(rows.front().end(), {"KEYS", "CLIENTS"});
+  const std::string votes = votes_lines(hosts.report);
+  if (!votes.empty()) rows.front().emplace_back("HOST");
   for (const member& peer : members) {
     rows.push_back(row_of_member(peer, now, &peer == &members.front()));
     if (!drains.empty()) add_drain(rows.back(), drain_of(peer, drains));
+    if (votes.empty()) continue;
+    const auto host = hosts.names_by_id.find(peer.id);
+    rows.back().push_back(host == hosts.names_by_id.end() ? "-" : links::printable(host->second));
   }
-  return table_of(rows);
+  return table_of(rows) + votes;
 }
 
 }  // namespace gossamer::control

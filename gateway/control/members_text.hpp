@@ -4,6 +4,7 @@
 #pragma once
 
 #include "gossamer/cluster.hpp"
+#include "runtime/quorum/host_votes.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -24,18 +25,26 @@ struct drain_counts {
 };
 using drains_by_id = std::map<std::string, drain_counts>;
 
+/// The votes, and the host of each member that votes, by the member's id.
+struct member_hosts {
+  quorum::vote_report report{};
+  std::map<std::string, std::string> names_by_id{};
+};
+
 /// Converts the node's internal view of a member to the public type.
 [[nodiscard]] member public_member(const node::member_view& view);
 
-/// Returns `{"self":{...},"members":[{"name":"a","state":"up",...}]}`. The first member must be
-/// this node.
+/// Returns `{"self":{...},"members":[{"name":"a","state":"up",...}],"hosts":{...}}`. The first
+/// member must be this node. Without votes, `hosts` is missing.
 [[nodiscard]] std::string members_json(std::span<const member> members,
-                                       const drains_by_id& drains = {});
+                                       const drains_by_id& drains = {},
+                                       const member_hosts& hosts = {});
 
 /// Returns a line of headings, and then one line for each member. While a worker drains, the table
-/// also has the columns KEYS and CLIENTS.
+/// also has the columns KEYS and CLIENTS. With `votes_lines`, it has those and the column HOST.
 [[nodiscard]] std::string members_table(std::span<const member> members,
                                         std::chrono::system_clock::time_point now,
-                                        const drains_by_id& drains = {});
+                                        const drains_by_id& drains = {},
+                                        const member_hosts& hosts = {});
 
 }  // namespace gossamer::control

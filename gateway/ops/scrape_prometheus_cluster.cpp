@@ -6,6 +6,7 @@
 #include "runtime/node/cluster_view.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 namespace gossamer::ops {
@@ -75,6 +76,16 @@ void collect_members(scrape& output, const cluster_view& view) {
       .add(number(counters.incompatible), {{"reason", "versions"}})
       .add(number(counters.table_full), {{"reason", "full"}})
       .add(number(counters.refused_by_others), {{"reason", "refused_by_other"}});
+}
+
+void collect_votes(scrape& output, const quorum::vote_report& report) {
+  output.gauge("gossamer_cluster_majority",
+               "1 if this node's side has more than half of the voting hosts, or needs no votes.",
+               report.votes.may_take() ? 1 : 0);
+  auto& voters =
+      output.gauge("gossamer_cluster_voter_up", "1 if this node reaches that voting host.");
+  for (const std::string& name : report.votes.list.voters | std::views::take(members_max))
+    voters.add(std::ranges::contains(report.missing, name) ? 0 : 1, {{"voter", name}});
 }
 
 void collect_actor_messages(scrape& output, const cluster_view& view) {
@@ -220,6 +231,7 @@ void collect_cluster(scrape& output, const sources& inputs) {
   if (view != nullptr || inputs.bridge() != nullptr) collect_gaps(output, inputs);
   if (view == nullptr) return;
   collect_members(output, *view);
+  collect_votes(output, view->hosts);
   collect_actor_messages(output, *view);
   collect_links(output, *view);
   collect_peers(output, *view);

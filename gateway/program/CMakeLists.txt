@@ -17,7 +17,7 @@ add_subdirectory(bench)
 # All but `main`, so that tests can link it, and CLI11 is compiled once.
 add_library(gossamer_config STATIC
   cli/arguments.cpp cli/compat_check.cpp cli/compat_node.cpp cli/compat_table.cpp cli/doctor.cpp cli/help.cpp cli/node_commands.cpp
-  cli/members_advice.cpp cli/rebalance_command.cpp cli/rebalance_plan.cpp
+  cli/rebalance_command.cpp cli/rebalance_plan.cpp
   cli/control_client.cpp cli/doctor_config.cpp cli/init_command.cpp cli/key_command.cpp cli/token_command.cpp cli/trace_command.cpp
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
   config/hidden_text.cpp config/option_topics.cpp config/program_log.cpp config/secret_files.cpp config/state_folder.cpp

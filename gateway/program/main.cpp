@@ -227,15 +227,18 @@ config::node_start start_of(const cli::command_line& line, const gossamer::optio
           passed_fd ? options.cluster.control_dir : ""};
 }
 
-gossamer::backend::server_facts backend_facts(const gossamer::options& options,
-                                              const std::string& state_folder) {
+gossamer::backend::server_facts backend_facts(
+    const gossamer::options& options, const std::string& state_folder,
+    const std::shared_ptr<const gossamer::detail::cluster_side>& cluster) {
   return {.body_bytes_max = options.max_http_buffer_size,
           .log = options.log,
           .state_folder = state_folder,
           .allows_eio3 = options.allow_eio3,
           .has_recovery = options.connection_state_recovery.has_value(),
           .has_default_parser = options.parser == nullptr,
-          .has_store = options.store != nullptr};
+          .has_store = options.store != nullptr,
+          .is_fenced = [cluster] { return cluster->is_fenced(); },
+          .find_unfenced = [cluster](auto done) { cluster->find_unfenced(std::move(done)); }};
 }
 
 // A rolling restart must not replace a node that has the issuer's keys by one that lacks them.
@@ -282,6 +285,7 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
   // A failure is ignored here, because the server logs each file that it cannot save in the folder.
   if (std::error_code ignored; !options.cluster.state_dir.empty())
     std::filesystem::create_directories(options.cluster.state_dir, ignored);
+  options.cluster.host_dir = config::open_host_folder(settings);
   options.store = store_of(settings);
   std::optional<int> passed_fd;  // A listening socket from systemd or `gossamer cluster`.
   gossamer::detail::take_over(options.notify, passed_fd);
@@ -296,7 +300,9 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
     const config::node_start start = start_of(line, options, passed_fd);
     const std::string folder = config::open_state_folder(settings, start, log);
     mark_keeper = config::keep_marks(settings, start, folder);
-    backend.emplace(io, fitted(settings.backend), backend_facts(options, folder));
+    const auto cluster = io.inside().cluster->shared_from_this();
+    backend.emplace(io, fitted(settings.backend), backend_facts(options, folder, cluster));
+    cluster->fence(backend->client_closer());
     if (!options.cluster.spare_listen.empty()) wait_for_keys(io, *backend);
   } else {
     chat.emplace(io);

@@ -167,6 +167,9 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
 // An appended entry without content clears the room's history.
 task<outcome<history_receipt>> history_room::forget() const {
   if (auto error = check()) return refused_call<history_receipt>(*error);
+  if (driver_->is_outnumbered && driver_->is_outnumbered())
+    return refused_call<history_receipt>(
+        {"unavailable", "this node reaches no majority of the hosts"});
   return write_log(*driver_, {history_op::append, room_, {.id = key_hash_}});
 }
 

@@ -3,6 +3,7 @@
 // once.
 #include "gateway/server/readiness.hpp"
 
+#include "gateway/control/votes_text.hpp"
 #include "gateway/http/listener.hpp"
 #include "gateway/server/signal_wakes.hpp"
 #include "runtime/base/timeouts.hpp"
@@ -26,6 +27,8 @@ std::string readiness::not_ready() const {
     return fmt::format("the node reaches {} of the {} members that cluster_members_min requires",
                        view->reached_count, view->members_min);
   }
+  if (awaits_hosts(view.get())) return control::wait_text(view->hosts);
+  if (cluster_.is_fenced()) return "the node asks the other hosts for their votes";
   if (was_ready_) return {};
   reason = start_obstacle(view == nullptr || view->members.size() == 1);
   if (reason.empty()) was_ready_ = true;
@@ -42,10 +45,16 @@ std::string readiness::start_obstacle(bool is_alone) const {
   return {};
 }
 
+// Every start lacks the votes for a moment, and a supervisor must not take that for a long wait.
+bool readiness::awaits_hosts(const node::cluster_view* view) const {
+  return view != nullptr && view->hosts.votes.side == quorum::standing::outnumbered &&
+         cluster_.is_fenced();
+}
+
 bool readiness::awaits_members() const {
   const auto view = cluster_.view();
-  return view != nullptr && view->is_below_minimum() && own_obstacle().empty() &&
-         !node::is_replacement(view->members.front().record.metadata);
+  return view != nullptr && (view->is_below_minimum() || awaits_hosts(view.get())) &&
+         own_obstacle().empty() && !node::is_replacement(view->members.front().record.metadata);
 }
 
 std::string readiness::own_obstacle() const {

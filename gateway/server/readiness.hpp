@@ -55,9 +55,9 @@ class readiness {
   /// Returns the reason why new clients should go to another server, or an empty text if this
   /// server is ready.
   [[nodiscard]] std::string not_ready() const;
-  /// True if the server is unready only because of `cluster_options::members_min`. It is false for
-  /// a node that replaces another node, because a rolling restart must not go on with a node that
-  /// stays unready.
+  /// True if the server is unready only because of `cluster_options::members_min`, or because it is
+  /// fenced on a smaller side. It is false for a node that replaces another node, because a rolling
+  /// restart must not go on with a node that stays unready.
   [[nodiscard]] bool awaits_members() const;
 
   /// True if the server is unready only because its copies of the cluster's state are still
@@ -69,8 +69,10 @@ class readiness {
   void await_others(const std::function<void()>& while_joining = {}) const;
 
  private:
-  /// Works like `not_ready`, but ignores the minimum of members and the `start_obstacle`.
+  /// Works like `not_ready`, but ignores the minimum of members, the votes and the
+  /// `start_obstacle`.
   [[nodiscard]] std::string own_obstacle() const;
+  [[nodiscard]] bool awaits_hosts(const node::cluster_view* view) const;
   [[nodiscard]] std::string start_obstacle(bool is_alone) const;
 
   lane_group& lanes_;

@@ -166,6 +166,11 @@ std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& nsp,
   } else {
     driver =
         std::make_shared<copied_history>(std::move(options), table_.lanes(), cluster_.services());
+    driver->is_outnumbered = [weak_side = cluster_.weak_from_this()] {
+      const auto side = weak_side.lock();
+      const auto view = side == nullptr ? nullptr : side->view();
+      return view != nullptr && view->hosts.votes.side == quorum::standing::outnumbered;
+    };
   }
   driver->start();
   nsp.core->observer = driver.get();

@@ -35,7 +35,7 @@ gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced
 gossamer_split_suite(cluster_links EXTENDED pair_cut isolated_node blocked_lane overflow stopped_peer reconnect_policy
   silent_join holder_stops held_partition late_commands seeds_restart members_min taken_name revoked_in_pause
   removed_while_down removed_without_link barred_in_partition remover_restarts removed_before_seeds
-  gap_without_handler gap_in_backend_mode
+  gap_without_handler gap_in_backend_mode smaller_side rejected_side tie seeds_never_come list_in_state_directory
   LONG burst_direct burst_relayed burst_polling heavy_sender heavy_poller revoked_in_partition
   COMMAND node links.mjs ENVIRONMENT ${server} ${program} LABEL cluster COST 200)
 # It takes two cores, because clients that get no CPU time during the burst are closed as slow.

@@ -15,6 +15,7 @@ import { death, heldPartition, partition, reconnectPolicy } from './lib/recovery
 import { oneCopy } from './lib/relay_cases.mjs';
 import { burst, heavySender, forgottenFlow, keyring, resets } from './lib/resume_cases.mjs';
 import { runCase } from './lib/run_case.mjs';
+import { listInStateDirectory, seedsNeverCome, smallerSide, tie } from './lib/vote_cases.mjs';
 
 // The first two wait for over 30 s. Meanwhile the cases that need the most CPU run one after the other.
 const cases = {
@@ -51,6 +52,11 @@ const cases = {
   barred_in_partition: barredInPartition,
   remover_restarts: sourceOfRemovalsRestarts,
   removed_before_seeds: removalsBeforeSeeds,
+  smaller_side: smallerSide({ rejects: false }),
+  rejected_side: smallerSide({ rejects: true }),
+  tie,
+  seeds_never_come: seedsNeverCome,
+  list_in_state_directory: listInStateDirectory,
 };
 
 await runInNamespaces(cases, (name, network) =>

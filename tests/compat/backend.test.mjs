@@ -212,6 +212,13 @@ scene('the file of barred rooms opens whole, and a later save keeps its entries'
   }
 });
 
+scene('the list of voting hosts opens whole', async (stage) => {
+  stage.file('hosts', read('hosts', stateFolder));
+  const node = await stage.launch(variables({ cluster_join: '', cluster_state_dir: stage.folder }));
+  await node.says('(missing: web2@10.0.0.2, web3@10.0.0.3)');
+  assert.equal(await node.metric('cluster_voter_up{voter="web1@10.0.0.1"}'), 1);
+});
+
 // A mark depends on the path of the configuration. The sample has /proc/self/cwd/app.toml, which fits any folder.
 const state = JSON.parse(read('state.json', stateFolder));
 

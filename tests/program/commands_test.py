@@ -38,7 +38,7 @@ class Init(Configured):
         self.assertFalse((self.folder / 'absent').exists())
 
     def test_leaves_no_file_after_wrong_flags(self):
-        for flag, told in (('--join=127.0.0.1', '--nodes'), ('--join=a b,c', 'cluster_join'), ('--nodes=0', '--nodes')):
+        for flag, told in (('--join=a b,c', 'cluster_join'), ('--nodes=0', '--nodes')):
             self.assertIn(told, self.refused('init', str(self.folder / 'new'), flag))
         self.assertEqual(list(self.folder.iterdir()), [])
 
@@ -75,33 +75,21 @@ class Doctor(Configured):
         text = self.init('--join=127.0.0.1,127.0.0.2,127.0.0.3').read_text()
         self.assertEqual(self.findings(text), [])
         self.assertIn('remove cluster_on_gap', *self.findings(text + 'cluster_on_gap = "notify"\n'))
-        for option in ('user_sockets_max', 'cluster_members_min'):
-            with self.subTest(option):
-                [bad] = self.findings(re.sub(rf'(?m)^{option} =.*', '', text))
-                self.assertIn(option, bad)
-        self.assertIn('no majority of 5', self.findings(text, '--nodes=5')[0])
-        self.assertIn('exceeds', self.findings(text, '--nodes=1')[0])
+        self.assertIn('user_sockets_max', *self.findings(re.sub(r'(?m)^user_sockets_max =.*', '', text)))
 
-    def test_agrees_with_init_that_either_of_two_nodes_serves_alone(self):
-        text = self.init('--join=127.0.0.1,127.0.0.2').read_text()
-        self.assertIn('cluster_members_min = 1\n', text)
-        self.assertEqual(self.findings(text), [])
-        self.assertEqual(self.findings(text.replace('members_min = 1', 'members_min = 2')), [])
+    def test_needs_no_minimum_of_members_but_refuses_one_that_is_out_of_reach(self):
+        text = self.init('--join=all.test').read_text()
+        self.assertNotIn('members_min', text)
+        self.assertEqual(self.findings(text, '--nodes=5'), [])
+        self.assertIn('exceeds', *self.findings(text + 'cluster_members_min = 3\n', '--nodes=2'))
 
-    def test_agrees_with_init_on_a_minimum_that_outlasts_any_one_host(self):
-        two, three = '127.0.0.1,127.0.0.2', 'a.test,b.test,c.test'
-        for index, (seeds, nodes, minimum, survivors) in enumerate((
-                (two, 3, 1, 1), (two, 4, 1, 2), (f'{two},127.0.0.1:7947,127.0.0.2:7947', 4, 1, 2),
-                (three, 4, 2, 2), (three, 9, 5, 6), (f'{three},a.test:7947,a.test:7948', 5, 2, 2),
-                ('all.test', 4, 3, 3), ('a.test,srv:_nodes._udp.test', 5, 3, 4))):
-            with self.subTest(seeds=seeds, nodes=nodes):
-                flag, line = f'--nodes={nodes}', f'cluster_members_min = {minimum}\n'
-                text = self.init(f'--join={seeds}', flag, name=str(index)).read_text()
-                self.assertIn(line, text)
-                self.assertEqual(self.findings(text, flag), [])
-                for value in {minimum - 1, survivors + 1} - {0}:
-                    [bad] = self.findings(text.replace(line, f'cluster_members_min = {value}\n'), flag)
-                    self.assertIn(f'set it to {minimum}', bad)
+    def test_says_what_two_hosts_cost(self):
+        for index, (seeds, has_two) in enumerate((
+                ('127.0.0.1,127.0.0.2', True), ('a.test,a.test:7947,b.test', True), ('a.test,b.test,c.test', False),
+                ('127.0.0.1,127.0.0.1:7947', False), ('a.test,srv:_nodes._udp.test', False))):
+            with self.subTest(seeds):
+                ended = run('doctor', '--config', str(self.init(f'--join={seeds}', name=str(index))))
+                self.assertEqual((ended.returncode, 'A third host mends that' in ended.stdout), (0, has_two), ended.stdout)
 
     def test_names_a_whisper_limit_that_no_message_can_reach(self):
         text = self.init().read_text() + 'whisper_rooms = ["doc:*"]\nwhisper_bytes_max = 8000\n'

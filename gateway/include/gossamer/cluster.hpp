@@ -181,10 +181,10 @@ class cluster_handle {
   /// factory spawns the actor, and may take the instance's `std::uint64_t fence`, which is higher
   /// for each later instance. An instance that ends is started again, and no state moves.
   ///
-  /// The instance stays on its node until that stops, or reaches fewer than `members_min` members.
-  /// It then gets an exit message after its other messages. Two instances overlap only between
-  /// nodes that have not met, as in a partition, after a pause, or if the old one has not ended
-  /// within `handover_time`.
+  /// The instance stays on its node until that stops, or reaches less than half of the voting hosts
+  /// or fewer than `members_min` members. It then gets an exit message after its other messages.
+  /// Only a majority of the hosts starts the next one. Two instances overlap only if all sides
+  /// serve, after a pause, or if the old one is slow to end.
   /// Runs on: any thread. The factory runs on a lane.
   /// Errors: throws std::invalid_argument for a second factory of a name, and for the 1,025th name.
   template <class Factory>

@@ -69,7 +69,8 @@ class history_room {
     detail::check_values<Ts...>(contract);
     return publish(contract.name, values...);
   }
-  /// Removes all entries. The room's sockets get a reset.
+  /// Removes all entries. The room's sockets get a reset. Errors: unavailable on the smaller side
+  /// of a partition, unless the history is in a store.
   [[nodiscard]] task<outcome<history_receipt>> forget() const;
   /// Looks up the receipt of the earlier call with this `key`, and changes nothing. Errors:
   /// not_found.

@@ -147,11 +147,23 @@ void close_late(context& app, const socket& client, time_point began) {
   client.set_data(std::move(closing));
 }
 
+void refuse_while_fenced(context& app, const socket& client, const admission_attempt& attempt,
+                         time_point began) {
+  app.note_refusal("connect", client, attempt.claimed_user(), {},
+                   failure{"unavailable", "this node is cut off from most hosts"});
+  close_late(app, client, began);
+}
+
 task<> admit_client(context& app, const socket& client, const next& proceed) {
   const time_point arrival = clock::now();
   if (const time_point due = app.connect_rates.spend(connection_key(client), 1, arrival);
       due > arrival) {
     co_await app.io.sleep(std::chrono::ceil<milliseconds>(due - arrival));
+    if (client.stop_token().stop_requested()) co_return;
+  }
+  // A node that has just joined gets the votes of the other hosts within moments.
+  while (app.facts.is_fenced() && clock::now() < arrival + seconds(1)) {
+    co_await app.io.sleep(milliseconds(100));
     if (client.stop_token().stop_requested()) co_return;
   }
   admission_attempt attempt(app, client, token_of(client), /*is_refresh=*/false);
@@ -160,6 +172,7 @@ task<> admit_client(context& app, const socket& client, const next& proceed) {
     co_return proceed(refusal{error->code, json_of(*error)});
   }
   const time_point began = clock::now();
+  if (app.facts.is_fenced()) co_return refuse_while_fenced(app, client, attempt, began);
   admission_decision decision = co_await attempt.advance();
   const std::optional<std::string>& user = attempt.facts().granted.user;
   if (user) client.charge_to(*user);
@@ -182,6 +195,7 @@ task<> admit_client(context& app, const socket& client, const next& proceed) {
     co_return proceed(refusal{error.code, error.json});
   }
   GOSSAMER_CHECK(decision.step == admission_step::admit);
+  if (app.facts.is_fenced()) co_return refuse_while_fenced(app, client, attempt, began);
   log_connect(app, client, attempt.facts());
   proceed();
 }

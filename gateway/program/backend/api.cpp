@@ -262,17 +262,6 @@ std::string check_events(context& app, route op, const std::vector<command>& com
   return fmt::format("{}", fmt::join(warnings, ". "));
 }
 
-/// Returns the seeds behind which the removals among these commands may miss their sockets.
-names unreached_by(const context& app, const std::vector<command>& commands) {
-  const bool removes = std::ranges::any_of(commands, [](const command& instruction) {
-    if (instruction.until == 0) return false;
-    return instruction.op == route::revoke ||
-           ((instruction.op == route::leave || instruction.op == route::disconnect) &&
-            !instruction.selects_nobody());
-  });
-  return removes ? app.io.cluster().status().unreached_seeds : names();
-}
-
 class api {
  public:
   api(context_ptr app, const std::vector<std::string>& keys)
@@ -319,7 +308,9 @@ class api {
                                   const http::routed_request& request, http::responder& response,
                                   bar_changes& bars) const {
     batch_publishes publishes(*app_, key);
-    const names unreached = unreached_by(*app_, commands);
+    // A removal may miss the sockets behind a seed that this node has never reached.
+    const names unreached =
+        removes_access(commands) ? app_->io.cluster().status().unreached_seeds : names();
     http::reply<names> unconfirmed = names();
     if (key) {
       const auto id = identify(*key, row_of(op).name, request.body());
@@ -338,7 +329,7 @@ class api {
     if (op == route::emit) co_return R"({"ok":true})";
     unconfirmed->insert(unconfirmed->end(), unreached.begin(), unreached.end());
     auto answering = op == route::revoke || !unconfirmed->empty()
-                         ? answer_when_revoked(*app_, *unconfirmed)
+                         ? answer_when_revoked(*app_, commands, *unconfirmed)
                          : answer_when_applied(*app_, commands);
     std::string json = co_await answering;
     publishes.add_to(json);
@@ -418,7 +409,9 @@ void serve_api(const context_ptr& app, const std::vector<std::string>& keys) {
     if (app->io.is_traced() && response.current().status != 401)
       trace_request(*app, label, request.body(), response.current().status);
   });
-  if (!keys.empty()) add_routes(routes, std::make_shared<const api>(app, keys));
+  // Its entities make the hosts vote, which a node without the API needs for its fence too.
+  const auto service = std::make_shared<const api>(app, keys);
+  if (!keys.empty()) add_routes(routes, service);
   routes.on_not_found([is_on = !keys.empty()](const http::route_next& pass_on) {
     pass_on(http::error(404,
                         is_on ? "the routes are " + route_names() : "the API is off: set api_key"));

@@ -1,6 +1,7 @@
 // Turns API commands into calls of a room's history, and the errors of these into HTTP statuses.
 #include "gateway/program/backend/api_history.hpp"
 
+#include "gateway/program/backend/api_queries.hpp"
 #include "gateway/program/backend/room_history.hpp"
 
 #include <fmt/format.h>
@@ -68,8 +69,12 @@ task<std::string> answer_history_route(const context& app, const command& instru
   if (receipt->is_repeat) response.header("Idempotent-Replayed", "true");
   object_writer writer;
   writer.add("ok", true);
-  if (instruction.op == route::publish) writer.add("position", receipt->position);
-  co_return writer.finish();
+  if (instruction.op == route::publish)
+    co_return writer.add("position", receipt->position).finish();
+  // Every node reads a store's entries from the store, but an absent node may replay its own copy.
+  names missing;
+  if (!app.facts.has_store) missing = co_await unfenced_nodes(app);
+  co_return writer.add("complete", missing.empty()).add("missing", missing).finish();
 }
 
 void batch_publishes::begin(const command& instruction, bool is_repeat) {

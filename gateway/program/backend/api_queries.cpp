@@ -116,7 +116,34 @@ command concerned_by(const context& app, std::span<const command> commands) {
   return combined;
 }
 
+// A node that refuses connections only seems to have ended, because a firewall refuses too.
+task<std::string> answer_of(const context& app, std::span<const command> commands,
+                            applied_commands summary) {
+  names unfenced;
+  if (removes_access(commands)) unfenced = co_await unfenced_nodes(app);
+  for (const std::string& name : unfenced) {
+    std::erase(summary.gone, name);
+    summary.complete = false;
+    if (!std::ranges::contains(summary.missing, name)) summary.missing.push_back(name);
+  }
+  co_return with_completeness(object_writer().add("ok", true), summary);
+}
+
 }  // namespace
+
+bool removes_access(std::span<const command> commands) {
+  return std::ranges::any_of(commands, [](const command& instruction) {
+    if (instruction.until == 0) return false;
+    return instruction.op == route::revoke ||
+           ((instruction.op == route::leave || instruction.op == route::disconnect) &&
+            !instruction.selects_nobody());
+  });
+}
+
+task<names> unfenced_nodes(const context& app) {
+  co_return co_await completion<names>(
+      [&app](auto done) { app.facts.find_unfenced(std::move(done)); });
+}
 
 task<std::string> answer_when_applied(context& app, std::span<const command> commands) {
   applied_commands summary;
@@ -126,10 +153,11 @@ task<std::string> answer_when_applied(context& app, std::span<const command> com
     auto confirming = joins ? selected.when_published() : selected.when_applied();
     summary = co_await confirming;
   }
-  co_return with_completeness(object_writer().add("ok", true), summary);
+  co_return co_await answer_of(app, commands, std::move(summary));
 }
 
-task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
+task<std::string> answer_when_revoked(context& app, std::span<const command> commands,
+                                      const names& unconfirmed) {
   // The revocation has already waited in vain for the unconfirmed nodes, so this wait is shorter.
   const seconds timeout(unconfirmed.empty() ? 5 : 1);
   applied_commands summary = co_await app.io.sockets().all().timeout(timeout).when_applied();
@@ -138,7 +166,7 @@ task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
     summary.complete = false;
     if (!std::ranges::contains(summary.missing, name)) summary.missing.push_back(name);
   }
-  co_return with_completeness(object_writer().add("ok", true), summary);
+  co_return co_await answer_of(app, commands, std::move(summary));
 }
 
 broadcast_operator selection_of(server& io, const command& instruction) {

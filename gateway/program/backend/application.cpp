@@ -61,6 +61,16 @@ std::function<void(const admin_command&)> application::admin_commands() const {
   return [app = context_](const admin_command& action) { run_as_api_command(*app, action); };
 }
 
+std::function<void()> application::client_closer() const {
+  return [weak_app = std::weak_ptr(context_)] {
+    const auto app = weak_app.lock();
+    const std::size_t count = app == nullptr ? 0 : app->io.sockets().socket_count();
+    if (count == 0) return;
+    app->facts.log.warn("this node is cut off from most hosts, and closes its {} clients", count);
+    (void)app->io.local().close_connections();  // After an error, the next call does it.
+  };
+}
+
 std::function<bool()> application::key_check() const {
   return [weak_app = std::weak_ptr(context_)] {
     const auto app = weak_app.lock();

@@ -27,6 +27,8 @@ class application {
 
   /// Returns the function that runs the Admin UI's commands, for `admin_ui_options::execute`.
   [[nodiscard]] std::function<void(const admin_command&)> admin_commands() const;
+  /// Returns the function that closes this node's clients while `server_facts::is_fenced`.
+  [[nodiscard]] std::function<void()> client_closer() const;
   /// Returns a function for any thread, which is false until `auth_jwks` has been loaded once.
   [[nodiscard]] std::function<bool()> key_check() const;
   /// Call it after the server has stopped. Waits one `hook_timeout` for the last hooks.

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -67,7 +68,7 @@ struct settings {
   [[nodiscard]] token_options token_rules(std::vector<std::string> token_secrets, logger log) const;
 };
 
-/// What backend mode must know of the server's options.
+/// What backend mode must know of the server's options and its cluster.
 struct server_facts {
   std::size_t body_bytes_max = 0;  // The limit for API requests and hook replies.
   logger log{};
@@ -76,6 +77,11 @@ struct server_facts {
   bool has_recovery = false;
   bool has_default_parser = true;
   bool has_store = false;
+  /// Returns true while this node is cut off from most hosts, so that it must have no clients.
+  std::function<bool()> is_fenced = [] { return false; };
+  /// Calls its argument with the absent nodes that may still serve clients, on any thread.
+  std::function<void(std::function<void(std::vector<std::string>)>)> find_unfenced =
+      [](const auto& done) { done({}); };
 };
 
 /// Reads `PATTERN size=COUNT age=DURATION`. One of `size` and `age` may be missing.

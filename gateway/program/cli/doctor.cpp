@@ -138,6 +138,8 @@ void read_limits(const std::string& pid, host_facts& facts) {
 void read_peers(const std::string& members, host_facts& facts) {
   constexpr std::chrono::seconds probe_time{15};  // A node probes each peer within this time.
   const auto document = boost::json::parse(members);
+  if (const auto* const hosts = document.as_object().if_contains("hosts"))
+    facts.voter_count = hosts->at("voters").as_array().size();
   const auto& self = document.at("self").at("name").as_string();
   for (const auto& member : document.at("members").as_array()) {
     if (member.at("name").as_string() == self || member.at("state").as_string() == "left") continue;
@@ -176,6 +178,14 @@ int examine_config(const std::string& file, std::size_t node_count) {
 }
 
 }  // namespace
+
+finding cost_of_two_hosts() {
+  return {/*good=*/true,
+          "two hosts vote. If one fails, the other takes over none of its entities, singletons or "
+          "keys, and calls no removal complete, until it returns or you run `gossamer ended`. A "
+          "third host mends that, and needs no clients",
+          ""};
+}
 
 std::vector<finding> examine(const host_facts& facts) {
   std::vector<finding> findings;
@@ -221,6 +231,7 @@ std::vector<finding> examine(const host_facts& facts) {
                              "make a random one: openssl rand -base64 32"));
   }
   examine_peers(facts, findings);
+  if (facts.voter_count == 2) findings.push_back(cost_of_two_hosts());
   return findings;
 }
 
@@ -236,7 +247,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
   std::size_t node_count = 0;
   auto* const config_flag =
       app.add_option("--config", config_file, "check this configuration, and not the machine");
-  app.add_option("--nodes", node_count, "the nodes of its cluster (one for each seed)")
+  app.add_option("--nodes", node_count, "the nodes of its cluster")
       ->check(CLI::Range(1, 10'000))
       ->needs(config_flag);
   app.add_option("--pid", pid, "the process; otherwise that of a node on this machine");

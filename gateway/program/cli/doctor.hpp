@@ -43,6 +43,7 @@ struct host_facts {
   std::optional<std::string> secret;
   std::uint64_t connections = 100'000;  // The number of connections that the operator wants.
   std::vector<peer_facts> peers;
+  std::size_t voter_count = 0;  // The hosts that vote.
 };
 
 struct finding {
@@ -52,6 +53,8 @@ struct finding {
   bool prevents_start = false;
 };
 
+/// Returns what a cluster of two hosts cannot do. That is no fault, so the finding is good.
+[[nodiscard]] finding cost_of_two_hosts();
 /// Judges each fact that is known. Pure.
 [[nodiscard]] std::vector<finding> examine(const host_facts& facts);
 

@@ -6,7 +6,6 @@
 #include "gateway/http/static_files.hpp"
 #include "gateway/http/tls.hpp"
 #include "gateway/outbound/url.hpp"
-#include "gateway/program/cli/members_advice.hpp"
 #include "gateway/program/config/secret_files.hpp"
 #include "gateway/program/config/state_folder.hpp"
 #include "gateway/store/postgresql_url.hpp"
@@ -21,6 +20,7 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <functional>
+#include <set>
 #include <system_error>
 #include <unistd.h>
 
@@ -157,48 +157,32 @@ void judge(std::vector<finding>& findings, bool is_good, const char* good_text,
       {is_good, is_good ? good_text : bad_text, is_good ? std::string() : std::move(cure)});
 }
 
-finding judge_members_min(const cluster_options& options, std::size_t node_count) {
-  // One seed may be a name for any number of nodes.
-  const std::size_t count =
-      node_count != 0 ? node_count : std::max<std::size_t>(options.join.size(), 2);
-  const bool is_known = node_count != 0 || options.join.size() > 1;
-  const bool is_majority = options.members_min > count / 2;
-  const members_advice advice = advise_members(options.join, count);
-  if (node_count != 0 && options.members_min > node_count) {
-    return {/*good=*/false, "cluster_members_min exceeds the number of nodes",
-            "no node would get ready: lower it"};
+/// Returns the number of addresses and names among the seeds, whatever their ports. It is 0 if a
+/// seed, such as a file, can name several hosts.
+std::size_t count_hosts(const std::vector<std::string>& seeds) {
+  std::set<std::string> hosts;
+  for (const std::string& seed : seeds) {
+    const auto source = *discovery::parse_seed_source(seed);
+    const auto* const name = std::get_if<discovery::dns_name>(&source.location);
+    if (const auto* const endpoint = std::get_if<membership::address>(&source.location)) {
+      hosts.insert(endpoint->ip_text());
+    } else if (name != nullptr && !name->is_service) {
+      hosts.insert(name->text);
+    } else {
+      return 0;
+    }
   }
-  if (node_count > 1 && options.members_min > advice.survivor_count) {
-    const bool shares_hosts = advice.host_count < node_count;
-    return {
-        /*good=*/false,
-        fmt::format("cluster_members_min = {} is more than remain without one of {} {}",
-                    options.members_min, advice.host_count, shares_hosts ? "hosts" : "nodes"),
-        fmt::format("its stop would make all others unready: set it to {}{}", advice.members_min,
-                    shares_hosts ? ", or list all hosts in cluster_join" : "")};
-  }
-  if (is_known && !is_majority && options.members_min >= advice.members_min) {
-    return {/*good=*/true,
-            fmt::format("cluster_members_min = {} lets any one of {} hosts stop{}",
-                        options.members_min, advice.host_count,
-                        node_count == 0 ? "; give --nodes if there are more nodes than seeds" : ""),
-            ""};
-  }
-  return {is_majority,
-          fmt::format("cluster_members_min = {} is {} majority of {} nodes", options.members_min,
-                      is_majority ? "a" : "no",
-                      is_majority ? fmt::format("up to {}", 2 * options.members_min - 1)
-                                  : fmt::format("{}{}", is_known ? "" : "at least ", count)),
-          is_majority
-              ? ""
-              : fmt::format("a node that is cut off would go on admitting clients: set it to {}",
-                            is_known ? advice.members_min : 2)};
+  return hosts.size();
 }
 
 void examine_cluster(const config::settings& config, std::size_t node_count,
                      std::vector<finding>& findings) {
   const cluster_options& options = config.server.cluster;
-  findings.push_back(judge_members_min(options, node_count));
+  if (node_count != 0 && options.members_min > node_count)
+    findings.push_back({/*good=*/false, "cluster_members_min exceeds the number of nodes",
+                        "no node would get ready: remove it"});
+  if (!options.all_sides_serve && count_hosts(options.join) == 2)
+    findings.push_back(cost_of_two_hosts());
   if (config.app == "backend" && options.on_gap == "notify")
     findings.push_back({/*good=*/false, "a node that has missed a removal keeps that client",
                         "remove cluster_on_gap"});

@@ -12,7 +12,7 @@ namespace gossamer::cli {
 /// connects only to the configured database, to check its rights there.
 [[nodiscard]] std::vector<finding> examine_files(const config::settings& config);
 /// Finds the settings that are unsafe in production. `node_count` is the size of the cluster, or 0
-/// to estimate it from the addresses in `cluster_join`. Pure.
+/// if that is unknown. Pure.
 [[nodiscard]] std::vector<finding> examine_safety(const config::settings& config,
                                                   std::size_t node_count);
 

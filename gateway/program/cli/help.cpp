@@ -26,6 +26,7 @@ constexpr auto command_entries = std::to_array<help_entry>({
     {"explain", "says which nodes get a broadcast, or which node has a session"},
     {"rebalance", "moves clients from full nodes to emptier ones"},
     {"leave", "ends a node, and tells the others"},
+    {"ended", "declares that missing hosts have ended, so that the rest goes on"},
     {"keyring", "lists or changes the cluster keys of a node"},
     {"trace", "shows what happens to a user, a room, a socket or a key"},
     {"emit", "sends an event, through a node or Redis"},
@@ -51,7 +52,9 @@ constexpr auto variable_entries = std::to_array<help_entry>({
      "of a list. A name that is close to that of an option is an error; other unknown names cause "
      "a warning."},
     {"RUNTIME_DIRECTORY, XDG_RUNTIME_DIR", "The folder of the control sockets; see FILES."},
-    {"STATE_DIRECTORY, XDG_STATE_HOME", "Where backend mode saves revocations; see FILES."},
+    {"STATE_DIRECTORY, XDG_STATE_HOME",
+     "Where backend mode saves revocations; see FILES. The first also keeps the list of voting "
+     "hosts."},
     {"LISTEN_FDS, LISTEN_PID",
      "A listening socket from systemd, which takes the place of --host and --port."},
     {"NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID",

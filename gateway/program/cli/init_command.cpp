@@ -3,14 +3,12 @@
 #include "gateway/program/cli/init_command.hpp"
 
 #include "gateway/program/cli/arguments.hpp"
-#include "gateway/program/cli/members_advice.hpp"
 #include "gateway/program/config/config.hpp"
 #include "gossamer/ascii.hpp"
 #include "runtime/base/base64.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/base/small_file.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
 #include <system_error>
@@ -51,9 +49,6 @@ drain_time = "5s"
 {off}cluster_listen = "0.0.0.0:7946"
 {off}cluster_join = {seeds}
 cluster_secret = "{cluster_secret}"
-# A node that reaches fewer nodes admits nobody. Keep this at a majority, but no higher than the
-# nodes that remain when a host fails. With two hosts, keep it at 1.
-cluster_members_min = {members_min}
 )";
 
 struct wanted_config {
@@ -72,7 +67,6 @@ std::string new_secret() {
 
 std::string config_text(wanted_config choices) {
   const char* const comment_mark = choices.seeds.empty() ? "# " : "";
-  const std::size_t members_min = advise_members(choices.seeds, choices.node_count).members_min;
   if (choices.seeds.empty()) choices.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
   std::string hook_secret;
   append_base64(hook_secret, new_secret());
@@ -85,7 +79,7 @@ std::string config_text(wanted_config choices) {
                      fmt::arg("cluster_secret", new_secret()),
                      fmt::arg("audience", config::toml_text(&choices.audience)),
                      fmt::arg("seeds", config::toml_text(&choices.seeds)),
-                     fmt::arg("off", comment_mark), fmt::arg("members_min", members_min)) +
+                     fmt::arg("off", comment_mark)) +
          state_line;
 }
 
@@ -121,8 +115,7 @@ std::optional<int> run_init_command(int argc, char** argv) {
                  "the hosts of the cluster, with commas between them (one host)")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_option("--nodes", choices.node_count,
-                 "the nodes of the whole cluster (one for each host)")
+  app.add_option("--nodes", choices.node_count, "without --join: the nodes of this host (1)")
       ->check(CLI::Range(1, 10'000));
   app.add_option("--audience", choices.audience, "the aud of your tokens (gossamer)");
   app.add_option("--state-dir", choices.state_dir,
@@ -135,11 +128,6 @@ std::optional<int> run_init_command(int argc, char** argv) {
   }
   if (choices.file.empty() || choices.audience.empty())
     throw std::invalid_argument("the file and --audience must not be empty");
-  if (choices.seeds.size() == 1 && choices.node_count == 0)
-    throw std::invalid_argument("--join with one name needs --nodes, to find the majority");
-  if (choices.node_count == 0) choices.node_count = std::max<std::size_t>(choices.seeds.size(), 1);
-  if (choices.node_count < choices.seeds.size())
-    throw std::invalid_argument("--nodes must be at least the number of hosts in --join");
   if (!choices.state_dir.empty())
     choices.state_dir = std::filesystem::absolute(choices.state_dir).lexically_normal();
   const std::string text = config_text(choices);

@@ -28,6 +28,15 @@ int print(const node_request& request) {
   return print(request, ask(request));
 }
 
+std::string json_array(const std::vector<std::string>& texts) {
+  std::string output;
+  for (const auto& text : texts) {
+    output += output.empty() ? "" : ",";
+    append_json_string(output, text);
+  }
+  return "[" + output + "]";
+}
+
 int rebalance(node_request request, const rebalance_options& options) {
   request.method = "POST";
   request.target = "/rebalance";
@@ -96,6 +105,7 @@ struct command_set {
  private:
   CLI::App* add(const std::string& name, const std::string& help);
   int explain();
+  int declare_ended();
 
   node_request request_;
   bool prints_json_ = false;
@@ -106,9 +116,12 @@ struct command_set {
   std::vector<std::string> rooms_;
   std::vector<std::string> except_;
   std::string sid_;
+  std::vector<std::string> hosts_;
+  bool is_confirmed_ = false;
   rebalance_options rebalancing_;
   CLI::App* rebalance_ = nullptr;
   CLI::App* leave_ = nullptr;
+  CLI::App* ended_ = nullptr;
   CLI::App* keyring_ = nullptr;
   CLI::App* explain_ = nullptr;
 };
@@ -145,6 +158,10 @@ command_set::command_set() {
                    "percent by which a node may differ from the mean (10)")
       ->check(CLI::Range(1, 100));
   leave_ = add("leave", "end the node; the others are told");
+  ended_ = add("ended", "declare that missing hosts are off for good, so that this side goes on");
+  ended_->add_option("hosts", hosts_, "the names that `gossamer members` lists as missing")
+      ->required();
+  ended_->add_flag("--yes", is_confirmed_, "do it; otherwise the command only says what it risks");
   keyring_ = add("keyring", "the node's keys; without an action: their names");
   keyring_->add_option("action", action_, "install, use or remove")
       ->check(CLI::IsMember({"install", "use", "remove"}));
@@ -162,20 +179,20 @@ int command_set::explain() {
     request_.target = "/explain/sid/" + sid_;
     return print(request_);
   }
-  const auto list = [](const std::vector<std::string>& texts) {
-    std::string output;
-    for (const auto& text : texts) {
-      output += output.empty() ? "" : ",";
-      append_json_string(output, text);
-    }
-    return "[" + output + "]";
-  };
   std::string nsp;
   append_json_string(nsp, nsp_);
   request_.method = "POST";
   request_.target = prints_json_ ? "/explain/emit?json=1" : "/explain/emit";
-  request_.body =
-      fmt::format(R"({{"nsp":{},"to":{},"except":{}}})", nsp, list(rooms_), list(except_));
+  request_.body = fmt::format(R"({{"nsp":{},"to":{},"except":{}}})", nsp, json_array(rooms_),
+                              json_array(except_));
+  return print(request_);
+}
+
+int command_set::declare_ended() {
+  request_.method = "POST";
+  request_.target = is_confirmed_ ? "/ended?yes=1" : "/ended";
+  request_.body = json_array(hosts_);
+  request_.is_repeatable = false;
   return print(request_);
 }
 
@@ -189,6 +206,7 @@ int command_set::run() {
     return print(request_);
   }
   request_.is_for_current_folder = true;
+  if (ended_->parsed()) return declare_ended();
   request_.target =
       "/" + app.get_subcommands().front()->get_name() + (prints_json_ ? "?json=1" : "");
   return is_watching_ ? watch(request_) : print(request_);

@@ -7,6 +7,7 @@
 //     gossamer explain sid SID                        whose session that is
 //     gossamer rebalance [--rate N]                   moves clients to emptier nodes
 //     gossamer leave                                  ends the node as SIGTERM does
+//     gossamer ended HOST... [--yes]                  declares that missing hosts have ended
 //     gossamer keyring                                the names of the node's keys
 //     gossamer keyring install|use|remove [--file F]  changes them; the secret is in F or on stdin
 //

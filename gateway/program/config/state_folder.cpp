@@ -19,6 +19,7 @@
 #include <stdexcept>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <system_error>
 #include <unistd.h>
 
@@ -184,6 +185,18 @@ std::string open_own_folder(const backend::settings& config, const node_start& s
 std::string state_root(const settings& config) {
   const std::string folder = named_folder(config);
   return folder.empty() ? folder_of_backends().string() : folder;
+}
+
+std::string open_host_folder(const settings& config) {
+  const cluster_options& cluster = config.server.cluster;
+  const std::string root = named_folder(config);
+  if (root.empty() || cluster.listen.empty() || !cluster.state_dir.empty()) return {};
+  utsname machine{};
+  (void)::uname(&machine);
+  std::string folder = fmt::format("{}/host-{}", root, static_cast<const char*>(machine.nodename));
+  std::error_code ignored;  // The node logs that it cannot save its list there.
+  fs::create_directories(folder, ignored);
+  return folder;
 }
 
 std::string open_state_folder(const settings& config, const node_start& start, const logger& log) {

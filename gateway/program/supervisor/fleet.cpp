@@ -26,9 +26,9 @@ std::string why_unready(const std::string& obstacle) {
   return obstacle.empty() ? std::string(hint) : "It says: " + obstacle;
 }
 
-/// A node names this option only if nothing else keeps it from being ready.
+/// A node names this option or this command only if nothing else keeps it from being ready.
 bool lacks_members(const std::string& obstacle) {
-  return obstacle.contains("cluster_members_min");
+  return obstacle.contains("cluster_members_min") || obstacle.contains("gossamer ended");
 }
 
 /// Reads numbers that are separated by blanks. A variable without a number keeps its value.

@@ -104,8 +104,10 @@ std::vector<variable> environment_of(const launch_options& options, const node_p
       {"GOSSAMER_DRAIN_TIME", std::to_string(options.drain_time)}};
   if (!options.secret_file.empty())
     variables.push_back({"GOSSAMER_CLUSTER_SECRET_FILE", options.secret_file});
-  if (!options.state_dir.empty())
+  if (!options.state_dir.empty()) {
     variables.push_back({"GOSSAMER_CLUSTER_STATE_DIR", state_dir_of(options, node)});
+    variables.push_back({"GOSSAMER_INTERNAL_HOST_DIR", options.state_dir});
+  }
   if (!options.label.empty()) variables.push_back({"GOSSAMER_CLUSTER_LABEL", options.label});
   if (options.node_ports != 0) {
     const auto port = static_cast<std::uint16_t>(options.node_ports + node);

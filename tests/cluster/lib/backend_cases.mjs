@@ -10,13 +10,14 @@ import {
 import { until } from '../../lib/launcher.mjs';
 import { endless_ms, slowness, waitFor } from '../../lib/wait.mjs';
 
-const hosts = { a: '127.0.0.11', b: '127.0.0.12', c: '127.0.0.13', d: '127.0.0.14' };
+export const hosts = { a: '127.0.0.11', b: '127.0.0.12', c: '127.0.0.13', d: '127.0.0.14' };
 const defaults = { cluster_profile: 'fast', cluster_hold_time: endless_ms, cluster_join_time: endless_ms };
+const sharedHost = { cluster_machine: 'shared' };
 
-const inScene = (run) => ({ network }) => runScene((stage) => run(stage, network));
+export const inScene = (run) => ({ network }) => runScene((stage) => run(stage, network));
 
 /** Starts the node of this name on its own address. It may not listen yet. */
-async function launch(stage, name, seeds, options = {}) {
+export async function launch(stage, name, seeds, options = {}) {
   const place = { cluster_name: name, cluster_listen: hosts[name], cluster_join: seeds.map((seed) => hosts[seed]).join() };
   return Object.assign(await stage.launch(variables({ ...defaults, ...place, ...options })), { host: hosts[name] });
 }
@@ -29,13 +30,22 @@ async function start(stage, names, options) {
   return nodes;
 }
 
-const isUnready = (node, reason) => waitFor(async () => {
+export const isUnready = (node, reason) => waitFor(async () => {
   const { status, body } = await node.readiness();
   return status === 503 && body.includes(reason);
 }, `"${reason}" as the reason why ${node.name} is unready`);
 
 const seesDown = (node, count) =>
   waitFor(async () => await node.metric('cluster_members{state="down"}') === count, `${count} members down at ${node.name}`);
+
+/** Nodes a and b are one host, so a cut leaves c in a tie, in which it keeps its clients. */
+async function startOnTwoHosts(stage, options) {
+  const nodes = [];
+  for (const name of ['a', 'b', 'c'])
+    nodes.push(await launch(stage, name, name === 'a' ? [] : ['a', 'b'], { ...options, ...name !== 'c' && sharedHost }));
+  await stage.formed();
+  return nodes;
+}
 
 async function assertNoGaps(nodes) {
   for (const node of nodes) assert.equal(await node.metric('gaps_total'), 0, `the gaps of ${node.name}`);
@@ -47,7 +57,7 @@ async function assertRefuses(node, route, body) {
 }
 
 /** Makes a request whose answer must name exactly these nodes as missing. */
-async function callWithout(absent, node, route, body) {
+export async function callWithout(absent, node, route, body) {
   const { status, complete, missing = [], gone = [] } = await api(node, route, body);
   const names = absent.map(({ name }) => name);
   assert.deepEqual([status, complete, missing.sort(), gone], [200, false, names, []], `${route} at ${node.name}`);
@@ -93,9 +103,14 @@ export const lateCommands = inScene(async (stage, network) => {
 
   await c.stop('SIGKILL');
   await waitFor(async () => {
-    const { complete, gone } = await api(a, 'leave', { all: true, rooms: ['team'] });
+    const { complete, gone } = await api(a, 'join', { all: true, rooms: ['team'] });
     return complete && gone.join() === 'c';
   }, 'a complete answer that names c as gone');
+  // A firewall would refuse connections too, so only the next boot proves the end.
+  await callWithout([c], a, 'leave', { all: true, rooms: ['team'] });
+  await launch(stage, 'c', ['a', 'b'], { presence_rooms: 'team' });
+  await stage.formed();
+  await waitFor(async () => (await api(a, 'leave', { all: true, rooms: ['team'] })).complete, 'a complete removal');
 });
 
 /** Both seeds restart in good order. A cut makes sure that they meet each other before they meet a member. */
@@ -227,7 +242,7 @@ async function connectTargets(stage, node, prefix) {
 
 /** Node a issues removals before and after the end of its hold for c. That node is down, or else lacks only its link to a. */
 export const removalsBeyondHold = ({ isDown }) => inScene(async (stage, network) => {
-  const nodes = await start(stage, ['a', 'b', 'c'], short_hold);
+  const nodes = await startOnTwoHosts(stage, short_hold);
   const [a, b, c] = nodes;
   const stays = await stage.connect(c, { sub: 'stays', rooms: ['team'] });
   const [early, late] = await Promise.all(['early', 'late'].map((prefix) => connectTargets(stage, c, prefix)));
@@ -258,7 +273,7 @@ export const removalsBeyondHold = ({ isDown }) => inScene(async (stage, network)
 /** Node c is cut off beyond the hold, and a restarts meanwhile: first without a removal, and then after one. */
 export const sourceOfRemovalsRestarts = inScene(async (stage, network) => {
   const options = { ...short_hold, connection_state_recovery: true };
-  const nodes = await start(stage, ['a', 'b', 'c'], options);
+  const nodes = await startOnTwoHosts(stage, options);
   const [, b, c] = nodes;
   const [witness, reader, absentee] = await Promise.all([b, c, c].map((node, i) => stage.connect(node, { sub: `user${i}` })));
   const restartDuringCut = async (route, body) => {
@@ -266,7 +281,7 @@ export const sourceOfRemovalsRestarts = inScene(async (stage, network) => {
     await outlastHold(nodes[0], c);
     assert.equal((await api(nodes[0], route, body)).status, 200);
     await nodes[0].stop();
-    nodes[0] = await launch(stage, 'a', ['b'], options);
+    nodes[0] = await launch(stage, 'a', ['b'], { ...options, ...sharedHost });
     await waitFor(async () => (await nodes[0].readiness()).status === 200, 'the readiness of a');
     network.heal();
     await stage.formed();
@@ -287,12 +302,13 @@ export const sourceOfRemovalsRestarts = inScene(async (stage, network) => {
   assert.equal(c.log.match(/has not reached this node/g).length, 1);
 });
 
-/** Node c serves before it reaches its seeds, of which b never exists. */
+/** With `cluster_all_sides_serve`, node c serves before it reaches its seeds, of which b never exists. */
 export const removalsBeforeSeeds = inScene(async (stage, network) => {
+  const impatient = { cluster_join_time: 100, cluster_all_sides_serve: true };
   const [a] = await start(stage, ['a'], { cluster_on_gap: 'notify' });
   const [banned, stays] = await Promise.all(['banned', 'stays'].map((sub) => stage.connect(a, { sub })));
   network.cut({ host: hosts.c }, [a]);
-  const c = await launch(stage, 'c', ['a', 'b'], { cluster_join_time: 100 });
+  const c = await launch(stage, 'c', ['a', 'b'], impatient);
   await waitFor(async () => (await c.readiness()).status === 200, 'the readiness of c');
   const seeds = ['a', 'b'].map((name) => ({ name: `${hosts[name]}:7946` }));
   const removals = { leave: { all: true, rooms: ['team'] }, revoke: { user: 'absent' }, disconnect: { to: ['user:banned'] } };
@@ -307,14 +323,14 @@ export const removalsBeforeSeeds = inScene(async (stage, network) => {
   for (const [route, body] of Object.entries(removals)) assert.equal((await api(c, route, body)).complete, true, route);
 
   network.cut({ host: hosts.d }, [a, c]);
-  const d = await launch(stage, 'd', ['b'], { cluster_join_time: 100, ...short_hold });
+  const d = await launch(stage, 'd', ['b'], { ...impatient, ...short_hold });
   await waitFor(async () => (await d.readiness()).status === 200, 'the readiness of d');
   await waitFor(async () => (await api(d, 'leave', removals.leave)).complete, 'a complete answer after the hold time');
 });
 
 /** Node c is cut off beyond the hold, and the source of a bar crashes meanwhile. So c learns of it only from the list of b. */
 export const barredInPartition = inScene(async (stage, network) => {
-  const [a, b, c] = await start(stage, ['a', 'b', 'c'], short_hold);
+  const [a, b, c] = await startOnTwoHosts(stage, short_hold);
   const [stays, barred] = await Promise.all(['stays', 'barred'].map((sub) =>
     stage.connect(c, { sub, rooms: ['team', 'vault'] })));
   network.cut(c, [a, b]);
@@ -333,7 +349,7 @@ export const barredInPartition = inScene(async (stage, network) => {
 
 /** Node c is cut off beyond the hold, and both sides get calls meanwhile. */
 export const revokedInPartition = inScene(async (stage, network) => {
-  const nodes = await start(stage, ['a', 'b', 'c'], short_hold);
+  const nodes = await startOnTwoHosts(stage, short_hold);
   const [a, b, c] = nodes;
   const [stays, onC, onB] = await Promise.all([[c, 'stays'], [c, 'by a'], [b, 'by c']].map(([node, sub]) =>
     stage.connect(node, { sub })));
@@ -348,7 +364,7 @@ export const revokedInPartition = inScene(async (stage, network) => {
   await revoke(c, { user: 'lifted later', until: 0 });
   await revoke(a, { user: 'revoked later', until: 0 });
   await revoke(c, { user: 'revoked later' });
-  assert.equal(await stage.attempt(c, stays.auth), true, 'a node that is cut off still admits users');
+  assert.equal(await stage.attempt(c, stays.auth), true, 'a node in a tie still admits users');
   network.heal();
 
   await waitFor(() => !onC.connected && !onB.connected, 'the end of the revoked sockets');
@@ -380,7 +396,7 @@ async function resumeServiceLaneLast(node) {
 
 /** Node c is paused beyond the hold. When it goes on, connections and tokens of a user who was revoked meanwhile wait for it. */
 export const revokedInPause = inScene(async (stage) => {
-  const [a, b, c] = await start(stage, ['a', 'b', 'c'], short_hold);
+  const [a, b, c] = await startOnTwoHosts(stage, short_hold);
   const [stays, banned] = await Promise.all(['stays', 'banned'].map((sub) => stage.connect(c, { sub })));
   const token = gate();
   const open = () => stage.open(c, (send) => token.then(send), { reconnection: true, reconnectionDelay: 10 });

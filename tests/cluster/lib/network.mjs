@@ -33,11 +33,16 @@ export class Network {
     run('nft', ['-f', '-'], `${table}\ndelete ${table}\n${table} {\n${chain}\n}\n`);
   }
 
-  /** Drops the packets between `side`, a node or several, and each of `others`. With `tcpOnly`, membership still works. */
-  cut(side, others, { tcpOnly = false } = {}) {
-    const verdict = tcpOnly ? 'meta l4proto tcp drop' : 'drop';
+  /**
+   * Drops the packets between `side`, a node or several, and each of `others`. With `tcpOnly`, membership still works.
+   * With `rejects`, each TCP packet gets a reset, as if the other process had ended.
+   */
+  cut(side, others, { tcpOnly = false, rejects = false } = {}) {
+    const verdicts = rejects ? ['tcp flags & rst == rst accept', 'meta l4proto tcp reject with tcp reset', 'drop']
+      : [tcpOnly ? 'meta l4proto tcp drop' : 'drop'];
     const [here, there] = [[side].flat(), others].map((nodes) => `{ ${nodes.map(({ host }) => host).join(', ')} }`);
-    this.#setRules('input', [`ip saddr ${here} ip daddr ${there} ${verdict}`, `ip saddr ${there} ip daddr ${here} ${verdict}`]);
+    const matches = [`ip saddr ${here} ip daddr ${there}`, `ip saddr ${there} ip daddr ${here}`];
+    this.#setRules('input', verdicts.flatMap((verdict) => matches.map((match) => `${match} ${verdict}`)));
   }
 
   /** Drops all packets from and to `node`, also those of clients and operators, as if its host had lost power. */

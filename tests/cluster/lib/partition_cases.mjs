@@ -201,7 +201,7 @@ export const lateJoin = (env) => async (hosts) => {
     await lone.stop();
     hosts.network.cut(lone, others);
     lone = await hosts.restart(lone);
-    await lone.ready();
+    await lone.says('this node begins to serve');
     const writers = ledger.keepWriting(others);
     await writers.advances(50);
     await hosts.heal();
