@@ -3,6 +3,7 @@
 #   docker compose -f deploy/compose.yaml up --build
 #
 # The addresses are fixed, because nginx looks names up only when it starts, and the nodes trust only nginx's address.
+# The host names are fixed too, so that a new container finds its vote in the volume.
 # The chat has no login. Its nodes listen on the network of this file, and nginx on loopback unless PUBLISH names another address.
 name: gossamer
 
@@ -28,7 +29,6 @@ x-node: &node
 x-options: &options
   GOSSAMER_CLUSTER_JOIN: node1,node2,node3
   GOSSAMER_CLUSTER_SECRET_FILE: /run/secret/cluster
-  GOSSAMER_CLUSTER_MEMBERS_MIN: "2"
   GOSSAMER_CLUSTER_EXIT_WHEN_UNWELL: "true"  # Docker restarts a container that exits, but not one that is unhealthy
   GOSSAMER_STORE_FILE: /run/store/url
   GOSSAMER_TRUSTED_PROXIES: ${NETWORK:-172.29.87}.10
@@ -78,6 +78,7 @@ services:
 
   node1:
     <<: *node
+    hostname: node1
     networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.11"}}
     environment:
       <<: *options
@@ -88,6 +89,7 @@ services:
 
   node2:
     <<: *node
+    hostname: node2
     networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.12"}}
     environment:
       <<: *options
@@ -98,6 +100,7 @@ services:
 
   node3:
     <<: *node
+    hostname: node3
     networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.13"}}
     environment:
       <<: *options
@@ -141,4 +144,4 @@ volumes:
   secret:
   store-secret:
   database:
-  state:  # the revoked users of backend mode; the nodes share it
+  state:  # the revoked users of backend mode, which the nodes share, and the vote of each node

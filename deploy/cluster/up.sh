@@ -132,7 +132,7 @@ if ((${#stopped[@]} > 0)); then
   choose_secret
   share_secret
   outcome="$(names_of "${stopped[@]}") may be starting: run this again"
-  # The hosts start together, because their nodes may need a minimum of members.
+  # The hosts start together, because their nodes may wait for a majority of them.
   call_each begin_start "${stopped[@]}"
   failed=()
   for i in "${stopped[@]}"; do report "$i" up || failed+=("$i"); done

@@ -4,8 +4,7 @@ kind: Deployment
 metadata: {name: chat}
 spec:
   replicas: 3
-  # A pod stops only when its successor is ready to take sessions. Two new pods start together, so that they meet the
-  # minimum of members even if all old pods are broken.
+  # A pod stops only when its successor is ready to take sessions.
   strategy:
     rollingUpdate: {maxSurge: 2, maxUnavailable: 0}
   # A roll does not wait for stopping pods. At this pace, the clients of at most two pods move at a time.
@@ -30,8 +29,6 @@ spec:
           image: registry.example/chat:1
           env:
             - {name: WORKERS, value: "2"}
-            # With one more than WORKERS, a pod is ready only if it reaches another pod.
-            - {name: GOSSAMER_CLUSTER_MEMBERS_MIN, value: "3"}
             - {name: GOSSAMER_CLUSTER_LISTEN, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: GOSSAMER_CLUSTER_JOIN, value: chat-peers}
             # Replace these ranges with the addresses of your Ingress controller or balancer.

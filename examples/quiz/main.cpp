@@ -62,7 +62,7 @@ view view_of(const game& state, const entity& self) {
 
 gossamer::entity_type<game> define_games(gossamer::server& io,
                                          std::chrono::milliseconds round_time) {
-  auto games = io.entities<game>("game", {.idle_after = 1h, .needs_quorum = true});
+  auto games = io.entities<game>("game", {.idle_after = 1h});
   const auto show = [&io](const game& state, const entity& self) {
     io.to("game:" + self.key()).emit("view", view_of(state, self));
   };

@@ -159,8 +159,8 @@ class HostsCase(Case):
         self.assertEqual(host.exit_code(), 0, host.log())
         host.sandbox.close()
 
-    def assert_unready_alone(self, host):
-        host.wait_for("it lacks members", lambda: "cluster_members_min" in get(host.address, 9400, "/readyz")[1])
+    def assert_unready_alone(self, host, reason="looks for others"):
+        host.wait_for("it lacks members", lambda: reason in get(host.address, 9400, "/readyz")[1])
         self.assertEqual(host.readiness(), 503)
 
     def players(self, url):

@@ -57,7 +57,7 @@ class Dockerfile(HostsCase):
 
     def test_the_health_check_fails_while_the_children_are_unready(self):
         host = self.start_host(musl_image, IN_CLUSTER | {"GOSSAMER_CLUSTER_MEMBERS_MIN": "3"})
-        self.assert_unready_alone(host)
+        self.assert_unready_alone(host, "cluster_members_min")
         host.wait_for_log("2 workers serve")  # Otherwise `run` would take this for a failed start, and end.
         self.assertEqual((get(host.address, 3000, "/")[0], host.health_check()), (200, 1))
 
@@ -278,7 +278,7 @@ class Kubernetes(HostsCase):
 
     def test_a_pod_tells_apart_the_clients_of_a_proxy(self):
         container = self.container()
-        changes = {"WORKERS": "1", "GOSSAMER_CLUSTER_MEMBERS_MIN": "1", "GOSSAMER_CONNECTIONS_PER_ADDRESS_MAX": "1"}
+        changes = {"WORKERS": "1", "GOSSAMER_CONNECTIONS_PER_ADDRESS_MAX": "1"}
         container["env"] += [{"name": name, "value": value} for name, value in changes.items()]
         for host in [self.start_container(container, gateway) for gateway in (GATEWAY, IPV6_GATEWAY)]:
             host.wait_until_ready()

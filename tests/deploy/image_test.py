@@ -171,7 +171,7 @@ class OneContainer(Case):
 
 
 class Compose(Case):
-    ALONE = {"GOSSAMER_CLUSTER_JOIN": "", "GOSSAMER_CLUSTER_MEMBERS_MIN": "1"}
+    ALONE = {"GOSSAMER_CLUSTER_JOIN": ""}
 
     def setUp(self):
         self.volumes = self.folder()

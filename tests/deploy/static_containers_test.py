@@ -78,11 +78,13 @@ class Containers(unittest.TestCase):
         self.assertIn('GOSSAMER_CONNECTION_STATE_RECOVERY: "true"', COMPOSE)
         self.assertNotIn("RECOVERY_SESSIONS_MAX", COMPOSE, "only the default follows the number of clients")
 
-    def test_the_new_pods_of_the_express_example_meet_the_minimum_by_themselves(self):
-        text = read("examples/express/kubernetes.yaml")
-        (surge,) = find(r"maxSurge: (\d+), maxUnavailable: 0", text)
-        numbers = {name: int(value) for name, value in find(r'name: (\w+), value: "(\d+)"', text)}
-        self.assertGreaterEqual(int(surge) * numbers["WORKERS"], numbers["GOSSAMER_CLUSTER_MEMBERS_MIN"])
+    def test_the_nodes_of_compose_vote_under_fixed_names_that_are_all_seeds(self):
+        (seeds,) = find(r"GOSSAMER_CLUSTER_JOIN: (.*)", COMPOSE)
+        self.assertEqual(find(r"^    hostname: (.*)", COMPOSE), seeds.split(","))
+
+    def test_unready_pods_are_seeds_because_the_first_ones_wait_for_each_other(self):
+        for file in (f"{CHART}/templates/peers.yaml", "examples/express/kubernetes.yaml"):
+            self.assertIn("publishNotReadyAddresses: true", read(file))
 
     def test_the_express_example_has_the_cookies_of_the_manual(self):
         cookies = r"^ +(\S+: .*stickiness.*|\S+sticky.*)"

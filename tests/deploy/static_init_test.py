@@ -50,8 +50,7 @@ class Init(unittest.TestCase):
     def test_the_terraform_examples(self):
         for name in ("alb", "nlb"):
             with self.subTest(name):
-                of_three_nodes = read(f"deploy/terraform/examples/{name}/main.tf").replace("var.min_nodes >= 3 ? ", "")
-                given = settings(of_three_nodes + backend_example("docs/aws.md", "hcl"))
+                given = settings(read(f"deploy/terraform/examples/{name}/main.tf") + backend_example("docs/aws.md", "hcl"))
                 self.assert_differences(given, {"drain_delay", "drain_time"})
 
 

@@ -372,18 +372,13 @@ class Example:
     def test_a_refresh_of_the_largest_group_fits_a_new_account(self):
         self.assert_fits_a_new_account(self.template["InstanceType"], self.applied_group())
 
-    def test_the_new_nodes_of_a_refresh_meet_the_minimum_by_themselves(self):
-        group = self.applied_group()
-        self.assert_told("GOSSAMER_CLUSTER_MEMBERS_MIN", self.nodes_in_a_refresh(group, "min_size") - group["min_size"])
-
     def test_the_manuals_settings_for_the_free_plan_reach_the_group(self):
         group, template = self.resized["aws_autoscaling_group"], self.resized["aws_launch_template"]
         self.assertEqual(free_plan_settings(), [f"instance_type={template['instance_type']}", f"min_nodes={group['min_size']}",
                                                 f"max_nodes={group['max_size']}"])
         self.assert_fits_a_new_account(template["instance_type"], group)
 
-    def test_a_lone_node_is_unready_and_one_failure_leaves_enough_members(self):
-        self.assert_told("GOSSAMER_CLUSTER_MEMBERS_MIN", 2)
+    def test_one_failure_leaves_a_majority(self):
         self.assertGreater(self.group["MinSize"], 2)
 
     def test_clients_recover(self):
@@ -640,11 +635,11 @@ class Express(unittest.TestCase):
         self.assertEqual(f"0.0.0.0:{self.targets['HealthCheckPort']}", self.environment["GOSSAMER_HOST_OPS_LISTEN"])
         self.assertEqual(self.targets["HealthCheckPath"], "/readyz")
 
-    def test_the_new_tasks_of_a_deployment_meet_the_minimum_by_themselves(self):
+    def test_a_deployment_starts_a_task_before_it_stops_one(self):
         [resource] = [entry for entry in json.loads(self.state)["resources"] if entry["type"] == "aws_ecs_service"]
         service = resource["instances"][0]["attributes"]
         surge = service["desired_count"] * (service["deployment_maximum_percent"] - 100) // 100
-        self.assertGreaterEqual(surge * int(self.environment["WORKERS"]), int(self.environment["GOSSAMER_CLUSTER_MEMBERS_MIN"]))
+        self.assertGreaterEqual(surge, 1)
         self.assertEqual(service["deployment_minimum_healthy_percent"], 100)
 
     def test_tasks_join_the_name_under_which_they_are_registered(self):

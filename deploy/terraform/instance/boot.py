@@ -158,7 +158,7 @@ def start_node(aws: Aws) -> None:
             if fetch(f'http://127.0.0.1:{aws.settings["OPS_PORT"]}/readyz') is not None:
                 return
         except Failure as failure:
-            if 'cluster_members_min' in str(failure):
+            if 'cluster_members_min' in str(failure) or 'gossamer ended' in str(failure):
                 limit_s = max(limit_s, MEMBERS_S)
             # The node gives this reason only while its copies make progress.
             if 'receives its copies' in str(failure) and time.monotonic() >= heartbeat_at:

@@ -39,14 +39,14 @@ metadata:
   {{- include "gossamer.metadata" . | nindent 2 }}
 spec:
   {{- if not .Values.autoscaling.enabled }}
-  {{- /* The keeper counts as a replica, so that cluster_members_min stays a majority. It needs one pod to serve while it restarts. */}}
+  {{- /* The keeper votes, so it counts as a replica. It needs one pod to serve while it restarts. */}}
   replicas: {{ if and $keeper (gt $replicas 1) }}{{ sub $replicas 1 }}{{ else }}{{ $replicas }}{{ end }}
   {{- else if $kept }}
   replicas: {{ $kept }}
   {{- end }}
   strategy:
     type: RollingUpdate
-    # If all old pods are broken, the new ones must meet cluster_members_min by themselves.
+    # If all old pods are broken, the new ones must meet any cluster_members_min by themselves.
     rollingUpdate: {maxSurge: {{ include "gossamer.membersMin" . }}, maxUnavailable: 0}
   # A roll does not wait for stopping pods. This pace lets them finish their drain before the next ones begin.
   minReadySeconds: {{ max .Values.drain.timeSeconds 1 }}

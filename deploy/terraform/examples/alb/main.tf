@@ -29,9 +29,6 @@ module "gossamer" {
   max_nodes     = coalesce(var.max_nodes, var.min_nodes >= 3 ? var.min_nodes : 4)
 
   environment = {
-    # A node that reaches no other one turns unready, and the group replaces it. Of only two nodes, each must be able to serve alone.
-    GOSSAMER_CLUSTER_MEMBERS_MIN = var.min_nodes >= 3 ? "2" : "1"
-
     # Clients keep their sessions through an update.
     GOSSAMER_CONNECTION_STATE_RECOVERY = "true"
   }

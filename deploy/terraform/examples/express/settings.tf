@@ -4,12 +4,6 @@ locals {
   tasks   = 3
   workers = 2
 
-  # A task is ready only if it reaches another task. Of only two tasks, each must be able to serve alone.
-  tasks_min = local.tasks >= 3 ? 2 : 1
-
-  # If all old tasks are broken, the new ones must meet the minimum by themselves. ECS rounds down to whole tasks.
-  maximum_percent = 100 + max(50, ceil(100 * local.tasks_min / local.tasks))
-
   client_port  = 3000
   ops_port     = 9400
   cluster_port = 7946
@@ -25,8 +19,6 @@ locals {
     GOSSAMER_HOST_OPS_LISTEN = "0.0.0.0:${local.ops_port}"
     GOSSAMER_CLUSTER_LISTEN  = "0.0.0.0:${local.cluster_port}"
     GOSSAMER_CLUSTER_JOIN    = "peers.${local.namespace}"
-
-    GOSSAMER_CLUSTER_MEMBERS_MIN = (local.tasks_min - 1) * local.workers + 1
   }
 
   secret_names = ["GOSSAMER_CLUSTER_SECRET", "SESSION_SECRET"]
