@@ -119,6 +119,7 @@ nav:
           - Delivery: reference/delivery.md
           - Recovery: reference/recovery.md
           - Faults: reference/faults.md
+          - Partitions and votes: reference/partitions.md
           - Room history: reference/history.md
           - Presence: reference/presence.md
           - Alternatives: reference/alternatives.md

@@ -80,6 +80,10 @@ TEST(ApiCluster, Options) {
   options.cluster.members_min = 2;   // A node that reaches no peer is unready.
   options.cluster.join_time = 10s;   // for seeds that are slow to answer
   // end
+  // example: cluster_options::all_sides_serve, cluster_options::host_dir
+  options.cluster.all_sides_serve = false;  // The hosts vote, so a partition has one owner.
+  options.cluster.host_dir = "";            // The list of voters is saved in `state_dir`.
+  // end
   // example: cluster_options::write_interval
   options.cluster.write_interval = 2ms;  // events for other nodes share their writes
   // end

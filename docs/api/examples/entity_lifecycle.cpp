@@ -72,6 +72,15 @@ TEST(ApiEntityLifecycle, Copies) {
   EXPECT_EQ(io.request("POST", "/bid/5").body, "false");
 }
 
+TEST(ApiEntityLifecycle, ServesInTie) {
+  gossamer::testing::server io;
+  // example: entity_options::serves_in_tie
+  const auto auctions = io.entities<auction>("auction", {.serves_in_tie = true});
+  // end
+  serve_bids(io, auctions);
+  EXPECT_EQ(io.request("POST", "/bid/5").body, "true");
+}
+
 TEST(ApiEntityLifecycle, Quorum) {
   gossamer::testing::server io;
   // example: entity_options::needs_quorum
