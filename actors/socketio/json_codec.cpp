@@ -71,7 +71,7 @@ bool read_members(json_reader& reader, std::span<const described_member<value_re
     const auto field = std::find_if(members.begin(), members.end(),
                                     [key](const auto& candidate) { return key == candidate.name; });
     if (field == members.end()) {
-      reader.take();
+      reader.skip_unknown();
       return true;
     }
     const auto index = static_cast<std::size_t>(field - members.begin());
@@ -97,7 +97,8 @@ void write_members(json_writer& writer, std::span<const described_member<value_w
   writer.begin_object();
   for (std::size_t i = 0; i < members.size(); ++i) {
     const value_writer& type = *members[i].type;
-    if (type.has_value != nullptr && !type.has_value(places[i])) continue;
+    if (type.has_value != nullptr && !type.has_value(places[i]) && !writer.is_in_message())
+      continue;
     writer.key(members[i].name);
     type.write(writer, places[i]);
   }

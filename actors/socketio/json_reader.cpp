@@ -63,6 +63,11 @@ std::string_view json_reader::take() {
   return {begin, static_cast<std::size_t>(cursor_ - begin)};
 }
 
+void json_reader::skip_unknown() {
+  const std::string_view value = take();
+  if (unknown_ != nullptr) unknown_->push_back(value);
+}
+
 bool json_reader::boolean(bool& output) {
   if (next() != json_kind::boolean) return expected("boolean");
   output = take() == "true";

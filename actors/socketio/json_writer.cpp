@@ -5,10 +5,12 @@
 #include "gossamer/json.hpp"
 #include "gossamer/json_marks.hpp"
 #include "gossamer/placeholders.hpp"
+#include "runtime/base/json_special.hpp"
 
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <fmt/format.h>
 #include <optional>
 #include <utility>
 
@@ -20,6 +22,18 @@ void append_number(std::string& output, Number value) {
   std::array<char, 32> buffer{};
   const auto conversion = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
   output.append(buffer.data(), conversion.ptr);
+}
+
+// Appends a string in which only ASCII is escaped, so that any bytes are read back as they were.
+void append_exact_string(std::string& output, std::string_view text) {
+  output += '"';
+  for (const char *cursor = text.data(), *const end = cursor + text.size();; ++cursor) {
+    const char* const plain = std::exchange(cursor, find_json_special(cursor, end));
+    output.append(plain, cursor);
+    if (cursor == end) break;
+    output += *cursor < ' ' ? fmt::format("\\u{:04x}", int{*cursor}) : std::string{'\\', *cursor};
+  }
+  output += '"';
 }
 
 // Returns the string whose memory this thread's next `scratch_text` takes over.
@@ -92,6 +106,7 @@ void json_writer::non_finite(double input) {
 void json_writer::number(double input) {
   if (!std::isfinite(input)) return non_finite(input);
   separate();
+  if (is_in_message_) return append_number(text_, input);
   socketio::append_json_number(text_, input);
 }
 
@@ -104,6 +119,7 @@ void json_writer::number(float input) {
 
 void json_writer::string(std::string_view input) {
   separate();
+  if (is_in_message_) return append_exact_string(text_, input);
   append_json_string(text_, input);
 }
 

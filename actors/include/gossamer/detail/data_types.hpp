@@ -83,6 +83,33 @@ constexpr bool survives_json() {
   }
 }
 
+/// True for types such as an actor's handle, whose `json_codec` works only in an actor's message.
+template <class T>
+inline constexpr bool is_only_for_messages = false;
+
+/// Returns true if a T holds such a type. `Outer` are the structs that contain the T.
+template <class T, class... Outer>
+constexpr bool needs_message() {
+  if constexpr (is_one_of<T, Outer...>) {
+    return false;
+  } else if constexpr (socketio::described_struct<T>) {
+    return []<template <class...> class List, class... Members>(List<Members...>) {
+      return requires { json_codec<T>::uses_description; } &&
+             (needs_message<std::remove_cvref_t<decltype(std::declval<T&>().*Members::pointer)>, T,
+                            Outer...>() ||
+              ...);
+    }(socketio::members_of<T>());
+  } else if constexpr (requires { typename json_parts<T>::type; }) {
+    return []<class... Parts>(std::tuple<Parts...>*) {
+      return (needs_message<std::remove_const_t<Parts>, Outer...>() || ...);
+    }(static_cast<json_parts<T>::type*>(nullptr));
+  } else if constexpr (socketio::text_map<T> || socketio::value_list<T>) {
+    return needs_message<typename T::value_type, T, Outer...>();
+  } else {
+    return is_only_for_messages<T>;
+  }
+}
+
 struct data_type {
   const void* key = nullptr;
   std::string_view signature;  // The signature of a function, which contains the type's name.

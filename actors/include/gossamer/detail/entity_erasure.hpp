@@ -4,11 +4,13 @@
 // An entity's hooks are the application's functions that load and save its state.
 #pragma once
 
+#include "gossamer/detail/data_types.hpp"
 #include "gossamer/entity_options.hpp"
 #include "gossamer/errc.hpp"
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/task.hpp"
+#include "gossamer/unknown_members.hpp"
 
 #include <memory>
 #include <string_view>
@@ -30,7 +32,14 @@ inline constexpr std::string_view entity_start_event = "gossamer:start";
 inline constexpr std::string_view entity_stop_event = "gossamer:stop";
 inline constexpr std::string_view entity_erase_event = "gossamer:erase";
 
-/// An entity type whose State is hidden behind `void*`.
+/// A state, with the members that only another version of the program knows.
+template <class State>
+struct held_state {
+  State value = State();
+  socketio::unknown_members unknown{};
+};
+
+/// An entity type whose `held_state` is hidden behind `void*`.
 struct entity_definition {
   struct erased {};
   std::string name;
@@ -76,8 +85,8 @@ void erase_store(entity_options<State>& options, entity_definition& definition) 
                        timers_hook = std::move(options.load_with_timers)](
                           const std::string& key, std::uint64_t fence, std::string& timers) {
       auto stored_state = plain_hook ? plain_hook(key, fence) : timers_hook(key, fence, timers);
-      return stored_state ? std::make_shared<State>(std::move(*stored_state))
-                          : std::make_shared<State>();
+      return stored_state ? std::make_shared<held_state<State>>(std::move(*stored_state))
+                          : std::make_shared<held_state<State>>();
     };
   }
   if (options.save || options.save_with_timers) {
@@ -85,7 +94,7 @@ void erase_store(entity_options<State>& options, entity_definition& definition) 
                        timers_hook = std::move(options.save_with_timers)](
                           const std::string& key, const void* state, std::uint64_t fence,
                           const stored_timers& timers) {
-      const auto& typed_state = *static_cast<const State*>(state);
+      const auto& typed_state = static_cast<const held_state<State>*>(state)->value;
       return plain_hook ? plain_hook(key, typed_state, fence)
                         : timers_hook(key, typed_state, fence, timers);
     };
@@ -97,6 +106,8 @@ template <class State>
   static_assert(socketio::described_struct<State>,
                 "gossamer: the state of an entity is a struct: describe it with "
                 "BOOST_DESCRIBE_STRUCT");
+  static_assert(!needs_message<State>(),
+                "gossamer: a state outlives actors, so it cannot hold their handles or groups");
   entity_definition definition{
       std::move(name),
       {{},
@@ -116,15 +127,17 @@ template <class State>
        options.needs_quorum,
        options.uses_store,
        options.serves_in_tie},
-      []() -> std::shared_ptr<void> { return std::make_shared<State>(); },
+      []() -> std::shared_ptr<void> { return std::make_shared<held_state<State>>(); },
       [](const void* state, std::vector<bytes>& attachments) {
-        return to_json(*static_cast<const State*>(state), &attachments);
+        const auto& held = *static_cast<const held_state<State>*>(state);
+        return held.unknown.write(held.value, attachments);
       },
       [](std::string_view json,
          std::span<const bytes> attachments) -> converted<std::shared_ptr<void>> {
-        auto state = from_json<State>(json, attachments);
-        if (!state) return state.error();
-        return std::shared_ptr<void>(std::make_shared<State>(std::move(*state)));
+        auto held = std::make_shared<held_state<State>>();
+        const auto outcome = held->unknown.read(json, attachments, held->value);
+        if (!outcome) return outcome.error();
+        return std::shared_ptr<void>(std::move(held));
       }};
   erase_store(options, definition);
   return definition;
@@ -246,13 +259,13 @@ template <class State, class Answer, class... Arguments, class Handler>
       std::is_const_v<std::remove_reference_t<decltype(first_parameter(handler))>>;
   auto erased_handler = [handler = std::move(handler)](void* state, entity& self,
                                                        const args& arguments) {
-    const auto call = [&handler, state,
+    const auto call = [&handler, held = static_cast<held_state<State>*>(state),
                        instance = &self](Arguments&&... parameters) -> decltype(auto) {
       if constexpr (std::is_invocable_v<const Handler&, State&, entity&, Arguments...>) {
-        return handler(*static_cast<State*>(state), *instance, std::move(parameters)...);
+        return handler(held->value, *instance, std::move(parameters)...);
       } else {
         (void)instance;
-        return handler(*static_cast<State*>(state), std::move(parameters)...);
+        return handler(held->value, std::move(parameters)...);
       }
     };
     if constexpr (awaiting_handler<Handler>) {

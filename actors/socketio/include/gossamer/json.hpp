@@ -60,6 +60,10 @@ class json_reader {
   json_kind next();
   /// Takes the next value, of any kind, and returns its text.
   std::string_view take();
+  /// Takes the value of a member that the struct does not have.
+  void skip_unknown();
+  /// Makes `skip_unknown` append the text of each such value to `values`.
+  void note_unknown_in(std::vector<std::string_view>& values) { unknown_ = &values; }
 
   /// Reads a value of any type that has a `json_codec`.
   template <class T>
@@ -97,6 +101,8 @@ class json_reader {
   void rewind(mark position) {
     cursor_ = position;
     error_ = {};
+    while (unknown_ != nullptr && !unknown_->empty() && unknown_->back().data() >= position)
+      unknown_->pop_back();
   }
   [[nodiscard]] std::span<const bytes> attachments() const { return attachments_; }
 
@@ -104,6 +110,11 @@ class json_reader {
   /// would otherwise be marks (json_marks.hpp).
   void set_foreign() { is_foreign_ = true; }
   [[nodiscard]] bool is_foreign() const { return is_foreign_; }
+  /// See `json_writer::is_in_message`.
+  [[nodiscard]] bool is_in_message() const { return is_in_message_; }
+
+ protected:
+  bool is_in_message_ = false;
 
  private:
   /// In a lossless_scope, takes NaN or an infinity. Plain JSON writes these as `null`, which is
@@ -119,6 +130,7 @@ class json_reader {
   const char* end_;
   std::span<const bytes> attachments_;
   conversion_error error_;
+  std::vector<std::string_view>* unknown_ = nullptr;
   bool is_foreign_ = false;
 };
 
@@ -183,6 +195,14 @@ class json_writer {
   void begin_object() { open('{'); }
   void end_object() { close('}'); }
   void key(std::string_view name);
+
+  /// Returns true if the text is a message between actors, which neither a client nor a database
+  /// reads. It then keeps more: the bytes of a string that is not UTF-8, the sign of zero, the
+  /// index of a variant, and that an optional member is empty.
+  [[nodiscard]] bool is_in_message() const { return is_in_message_; }
+
+ protected:
+  bool is_in_message_ = false;
 
  private:
   void separate();

@@ -211,6 +211,7 @@ struct json_codec<std::variant<Ts...>> {
     return text;
   }
   static bool read(json_reader& reader, std::variant<Ts...>& output) {
+    if (reader.is_in_message()) return read_indexed(reader, output);
     reader.next();
     const auto start = reader.position();
     attempt furthest{start, {}};
@@ -228,10 +229,29 @@ struct json_codec<std::variant<Ts...>> {
                                  : reader.fail(std::move(furthest.error));
   }
   static void write(json_writer& writer, const std::variant<Ts...>& input) {
+    if (writer.is_in_message()) {
+      writer.begin_array();
+      writer.value(input.index());
+    }
     std::visit([&](const auto& alternative) { writer.value(alternative); }, input);
+    if (writer.is_in_message()) writer.end_array();
   }
 
  private:
+  /// Reads `[index, value]`, which tells alternatives with the same members apart.
+  static bool read_indexed(json_reader& reader, std::variant<Ts...>& output) {
+    std::size_t index = 0;
+    bool has_value = false;
+    const auto read_item = [&](std::size_t position) {
+      if (position == 0) return reader.value(index);
+      if (index >= sizeof...(Ts)) return reader.fail("expected a known alternative, got another");
+      return has_value = boost::mp11::mp_with_index<sizeof...(Ts)>(index, [&](auto known) {
+               return reader.value(output.template emplace<decltype(known)::value>());
+             });
+    };
+    return reader.each_item(read_item) && (has_value || socketio::missing(reader, expects()));
+  }
+
   struct attempt {
     json_reader::mark end;
     conversion_error error;
