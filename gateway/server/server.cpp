@@ -11,6 +11,7 @@
 #include "gateway/server/server_parts.hpp"
 #include "gateway/server/stop_sequence.hpp"
 #include "gossamer/waiting.hpp"
+#include "runtime/lanes/left_behind.hpp"
 
 #include <algorithm>
 #include <regex>
@@ -78,7 +79,13 @@ detail::server_inside server::inside() {
             parts_->connect_redis();
             parts_->open_single_control();
           },
-          parts_->cluster.get()};
+          parts_->cluster.get(),
+          parts_->runtime->lanes_stay() ? std::function<void()>() : [this] {
+            parts_->gate.shut();
+            (void)parts_->blocking.close(clock::now() + stop_options().at_most);
+            parts_->stopped = stop_report{.clean = false};
+            leave_for_ever(parts_);
+          }};
 }
 
 nsp server::of(std::string_view name) const {

@@ -58,6 +58,9 @@ struct server_inside {
   /// Runs on: a thread that is not a lane.
   std::function<void()> open{};
   cluster_side* cluster = nullptr;
+  /// Takes the place of `server::stop`, but runs and destroys nothing. It is for lanes without
+  /// threads that will never run again, and is null if the lanes are those of the program.
+  std::function<void()> abandon{};
 };
 
 }  // namespace detail

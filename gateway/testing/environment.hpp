@@ -30,7 +30,7 @@ class environment : public std::enable_shared_from_this<environment> {
 
   void add(const void* server, lanes_of lanes) { servers_.push_back({server, std::move(lanes)}); }
   [[nodiscard]] memory_network& network() const { return *network_; }
-  /// Forgets a server and the connections to it. Call it after the server has ended.
+  /// Forgets a server, and breaks the connections to it that are still open.
   void remove(const void* server);
   void add(std::shared_ptr<wire> connection) { wires_.push_back(std::move(connection)); }
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -46,6 +47,22 @@ class memory_network::endpoint final : public node::node_network {
   void catch_up() {
     post(address_, [](endpoint& self) { self.node_->catch_up(); });
   }
+  /// Reports that the connection to a peer has broken, and opens another if that is possible. The
+  /// node then sends again what the peer has not confirmed.
+  void reconnect(const address& peer_address) {
+    post(address_, [peer_address](endpoint& self) {
+      self.node_->core().link_broken(self.now(), peer_address);
+    });
+    open_link(peer_address);
+  }
+  void refuse_connections_of(endpoint& peer) {
+    peer.reconnect(address_);
+    post(peer.address_, [refuser = address_](endpoint& caller) {
+      caller.node_->core().link_refused(caller.now(), refuser);
+    });
+  }
+
+  std::uint32_t side = 0;  // Only nodes of one side of the partitions reach each other.
 
   // Fills in the settings of a starting node, with all running nodes as the addresses to join.
   void complete(node::core_settings& settings) override {
@@ -72,12 +89,8 @@ class memory_network::endpoint final : public node::node_network {
         std::chrono::duration_cast<std::chrono::microseconds>(wall_at_start + elapsed).count());
   }
   [[nodiscard]] bool read_datagrams() override { return true; }
-  // A link to a living member counts as open at once, because nothing needs to connect.
   void member_changed(const address& peer_address) override {
-    if (node_->state().living_at(peer_address) == nullptr) return;
-    post(address_, [peer_address](endpoint& self) {
-      self.node_->core().link_opened(self.now(), peer_address);
-    });
+    if (node_->state().living_at(peer_address) != nullptr) open_link(peer_address);
   }
   // One thread runs all lanes, so none of them can stall alone.
   void lanes_changed(bool, bool) override {}
@@ -94,21 +107,44 @@ class memory_network::endpoint final : public node::node_network {
                 const cluster::batch_parts& parts) override {
     std::string batch;
     for (const bytes& part : parts) batch += part.view();
-    ++network_->sent_;
-    post(record.endpoint,
+    send(record.endpoint,
          [source = node_->self().id, target = record.id, batch = std::move(batch)](endpoint& peer) {
            peer.node_->core().receive_batch(peer.now(), source, target, batch);
          });
   }
-  // No link needs closing: only a node that has ended falls silent, and membership notices that.
-  void close_link(const membership::member_record&, error_code) override {}
+  void close_link(const membership::member_record& record, error_code) override {
+    reconnect(record.endpoint);
+    if (endpoint* const peer = reachable(record.endpoint)) peer->reconnect(address_);
+  }
 
  private:
   [[nodiscard]] time_point now() const { return lanes_.service().now(); }
 
-  void send_packet(const address& destination, const std::string& packet, channel route) {
+  /// Returns the endpoint with this address, or null if it has ended or is on another side.
+  [[nodiscard]] endpoint* reachable(const address& peer_address) const {
+    const auto entry = network_->endpoints_.find(peer_address);
+    return entry == network_->endpoints_.end() || entry->second->side != side ? nullptr
+                                                                              : entry->second;
+  }
+
+  // A link counts as open at once, because nothing needs to connect.
+  void open_link(const address& peer_address) {
+    post(address_, [peer_address](endpoint& self) {
+      const endpoint* const peer = self.reachable(peer_address);
+      if (peer != nullptr && !self.network_->is_frozen(peer->lanes_))
+        self.node_->core().link_opened(self.now(), peer_address);
+    });
+  }
+
+  template <class Action>
+  void send(const address& destination, Action action) {
+    if (reachable(destination) == nullptr) return;
     ++network_->sent_;
-    post(destination, [source = address_, packet, route](endpoint& peer) {
+    post(destination, std::move(action));
+  }
+
+  void send_packet(const address& destination, const std::string& packet, channel route) {
+    send(destination, [source = address_, packet, route](endpoint& peer) {
       peer.node_->core().receive_packet(peer.now(), source, packet, route);
     });
   }
@@ -136,8 +172,7 @@ class memory_network::endpoint final : public node::node_network {
 cluster_options memory_network::adapted(cluster_options test_options) {
   cluster_options options;
   options.name = std::move(test_options.name);
-  const auto has_name = [&](const auto& entry) { return entry.second->name() == options.name; };
-  if (options.name.empty() || std::ranges::any_of(endpoints_, has_name)) {
+  if (options.name.empty() || has_node(options.name)) {
     options.name =
         fmt::format("{}-{}", options.name.empty() ? "node" : options.name, last_number_ + 1);
   }
@@ -164,14 +199,60 @@ node::network_factory memory_network::factory() {
 }
 
 void memory_network::catch_up() {
-  for (const auto& [peer_address, peer] : endpoints_) peer->catch_up();
+  for (const auto& [peer_address, peer] : endpoints_) {
+    if (!is_frozen(peer->lanes())) peer->catch_up();
+  }
 }
 
 std::vector<lane_group*> memory_network::lanes() const {
   std::vector<lane_group*> groups;
   groups.reserve(endpoints_.size());
-  for (const auto& [peer_address, peer] : endpoints_) groups.push_back(&peer->lanes());
+  for (const auto& [peer_address, peer] : endpoints_) {
+    if (!is_frozen(peer->lanes())) groups.push_back(&peer->lanes());
+  }
   return groups;
+}
+
+bool memory_network::has_node(const std::string& name) const {
+  return std::ranges::contains(endpoints_ | std::views::values, name, &endpoint::name);
+}
+
+void memory_network::partition(const std::vector<std::string>& names) {
+  ++last_side_;
+  for (const auto& [peer_address, peer] : endpoints_) {
+    if (std::ranges::contains(names, peer->name())) peer->side = last_side_;
+  }
+}
+
+void memory_network::heal() {
+  for (const auto& [own_address, node] : endpoints_) {
+    for (const auto& [peer_address, peer] : endpoints_) {
+      if (peer->side != node->side) node->reconnect(peer_address);
+    }
+  }
+  for (const auto& [own_address, node] : endpoints_) node->side = 0;
+}
+
+void memory_network::crash(const lane_group& lanes) {
+  frozen_.erase(&lanes);
+  const auto entry = std::ranges::find(endpoints_, &lanes,
+                                       [](const auto& other) { return &other.second->lanes(); });
+  if (entry == endpoints_.end()) return;
+  endpoint* const crashed = endpoints_.extract(entry).mapped();
+  has_had_crash_ = true;
+  for (const auto& [peer_address, peer] : endpoints_) {
+    if (peer->side == crashed->side) crashed->refuse_connections_of(*peer);
+  }
+}
+
+bool memory_network::thaw(const lane_group& lanes) {
+  if (frozen_.erase(&lanes) == 0) return false;
+  for (const auto& [own_address, node] : endpoints_) {
+    for (const auto& [peer_address, peer] : endpoints_) {
+      if ((&node->lanes() == &lanes) != (&peer->lanes() == &lanes)) node->reconnect(peer_address);
+    }
+  }
+  return true;
 }
 
 }  // namespace gossamer::testing::detail

@@ -74,12 +74,33 @@ server::server(const world& test_world, own_lanes&& lanes, const options& settin
 
 server::~server() {
   try {
+    thaw();
     (void)stop();
     world_.run();  // This lets the clients see that the server has ended.
   } catch (const std::logic_error&) {
     // `run` has found work that never ends, which a destructor cannot report.
   }
   world_.environment_->remove(this);
+}
+
+void server::crash() {
+  auto internals = inside();
+  if (internals.lanes == nullptr) return;  // The server has ended already.
+  if (!internals.abandon) detail::fail("a server on the program's own actor system cannot crash");
+  world_.environment_->network().crash(*internals.lanes);
+  internals.entered.unlock();
+  internals.abandon();
+  world_.environment_->remove(this);
+  world_.run();
+}
+
+void server::freeze() {
+  if (const lane_group* const lanes = inside().lanes) world_.environment_->network().freeze(*lanes);
+}
+
+void server::thaw() {
+  const lane_group* const lanes = inside().lanes;
+  if (lanes != nullptr && world_.environment_->network().thaw(*lanes)) world_.run();
 }
 
 std::shared_ptr<detail::wire> server::make_wire(const connect_options& options) {

@@ -133,8 +133,7 @@ void wire::close(bool breaks, std::string_view reason) {
   } else {
     send_frame(websocket::opcode::close, websocket::close_payload(1000));
   }
-  closed_ = true;
-  on_closed();
+  end();
 }
 
 void wire::set_frozen(bool is_frozen) {
@@ -151,12 +150,12 @@ bool wire::read_frames() {
     if (!closed_) on_frame(frame);
   }
   if (closed_ || !websocket_->ended()) return !frames.empty();
-  closed_ = true;
-  on_closed();
+  end();
   return true;
 }
 
-void wire::on_closed() {
+void wire::end() {
+  if (std::exchange(closed_, true)) return;
   for (const auto& core : std::vector(cores_)) core->on_end(close_reason_);
 }
 

@@ -50,6 +50,8 @@ class wire : public std::enable_shared_from_this<wire> {
   void send_text(std::string_view message);
   /// Sends a close frame, or just breaks the connection if `breaks` is true.
   void close(bool breaks, std::string_view reason);
+  /// Ends the client's side of the connection.
+  void end();
   void set_frozen(bool is_frozen);
   void run();
   /// Makes a new connection to the same server, with the same options.
@@ -61,7 +63,6 @@ class wire : public std::enable_shared_from_this<wire> {
   void on_frame(const shared_frame& frame);
   void on_text(std::string_view message);
   void on_packet(result<std::optional<socketio::packet>> packet);
-  void on_closed();
   [[nodiscard]] socketio::decoder_options decoding() const;
 
   const std::weak_ptr<environment> environment_;

@@ -2,9 +2,12 @@
 #include "gateway/testing/environment.hpp"
 #include "gateway/testing/include/gossamer/testing.hpp"
 #include "gateway/testing/wire.hpp"
+#include "gossamer/cluster.hpp"
 
 #include <algorithm>
+#include <ctime>
 #include <optional>
+#include <ranges>
 #include <thread>
 #include <utility>
 
@@ -12,9 +15,10 @@ namespace gossamer::testing {
 namespace detail {
 namespace {
 
-// If the lanes are still busy after this many turns at one virtual time, their work is taken to be
-// endless.
-constexpr std::size_t turns_max = 2'000;
+// If the lanes are still busy after this much work at one virtual time, it is taken to be endless.
+// A call of an entity on another node takes five turns.
+constexpr std::size_t turns_max = 500'000;
+constexpr std::clock_t cpu_time_max = 60 * CLOCKS_PER_SEC;
 
 struct running_mark {
   explicit running_mark(bool& is_running) : flag(is_running) { flag = true; }
@@ -45,19 +49,20 @@ lane_options environment::lanes(std::size_t count) {
 
 void environment::remove(const void* server) {
   std::erase_if(servers_, [&](const server_entry& entry) { return entry.server == server; });
-  std::erase_if(wires_,
-                [&](const std::shared_ptr<wire>& entry) { return entry->leads_to(server); });
+  const auto leads_to_server = [&](const auto& entry) { return entry->leads_to(server); };
+  for (const auto& client_wire : wires_ | std::views::filter(leads_to_server)) client_wire->end();
+  std::erase_if(wires_, leads_to_server);
 }
 
-// Returns each group of lanes once, although servers on one actor system share a group.
+// Returns each group of lanes that may run once, although servers on one actor system share a
+// group.
 std::vector<lane_group*> environment::groups() const {
   std::vector<lane_group*> lane_groups;
   for (const auto& entry : servers_) {
     auto* const lanes = entry.lanes();
-    if (lanes != nullptr &&
-        std::find(lane_groups.begin(), lane_groups.end(), lanes) == lane_groups.end()) {
+    if (lanes != nullptr && !network_->is_frozen(*lanes) &&
+        !std::ranges::contains(lane_groups, lanes))
       lane_groups.push_back(lanes);
-    }
   }
   return lane_groups;
 }
@@ -76,12 +81,13 @@ bool environment::step() {
 // the stopping node must be waiting for a timer, so virtual time passes as real time would.
 bool environment::run_nodes_for(const lane_group& waiting) {
   constexpr int idle_waits_max = 50;  // Each wait takes about 1 ms of real time.
+  constexpr std::size_t turns_per_wait = 2'000;
   const auto nodes = network_->lanes();
   if (std::ranges::find(nodes, &waiting) == nodes.end()) return false;
   const auto sent = network_->sent();
   network_->catch_up();
   bool is_busy = true;
-  for (std::size_t turn = 0; is_busy && turn < turns_max; ++turn) {
+  for (std::size_t turn = 0; is_busy && turn < turns_per_wait; ++turn) {
     is_busy = false;
     for (auto* const lanes : network_->lanes()) is_busy = lanes->poll(duration::zero()) || is_busy;
   }
@@ -89,7 +95,7 @@ bool environment::run_nodes_for(const lane_group& waiting) {
     idle_waits_ = 0;
     return true;
   }
-  if (nodes.size() > 1 && ++idle_waits_ > idle_waits_max)
+  if (network_->has_had_peers() && ++idle_waits_ > idle_waits_max)
     clock_->advance_to(now() + milliseconds(1));
   return false;
 }
@@ -100,7 +106,8 @@ void environment::run() {
   const running_mark mark(running_);
   idle_waits_ = 0;
   std::optional<std::uint64_t> sent_before;
-  for (std::size_t turn = 0; turn < turns_max; ++turn) {
+  const std::clock_t cpu_time_end = std::clock() + cpu_time_max;
+  for (std::size_t turn = 0; turn < turns_max && std::clock() < cpu_time_end; ++turn) {
     if (step()) continue;
     if (std::exchange(sent_before, network_->sent()) == network_->sent()) return;
     network_->catch_up();
@@ -140,6 +147,21 @@ void world::advance(duration interval) {
 
 time_point world::now() const {
   return environment_->now();
+}
+
+void world::partition(const std::vector<std::reference_wrapper<server>>& side) {
+  std::vector<std::string> names;
+  for (server& node : side) {
+    names.push_back(node.cluster().self().name);
+    if (node.time().environment_ != environment_ || !environment_->network().has_node(names.back()))
+      detail::fail("only the running nodes of this world can be partitioned");
+  }
+  environment_->network().partition(names);
+}
+
+void world::heal() {
+  environment_->network().heal();
+  run();
 }
 
 bool world::run_until(const std::function<bool()>& condition, milliseconds timeout) {

@@ -209,4 +209,29 @@ TEST(ApiTesting, RoutesThatWait) {
   // end
 }
 
+TEST(ApiTesting, Failures) {
+  // example: testing::server::crash, testing::server::freeze, testing::server::thaw
+  // example: testing::world::partition, testing::world::heal
+  gossamer::options options;
+  options.cluster.listen = "memory";
+  gossamer::testing::world world;
+  gossamer::testing::server a(world, options), b(world, options), c(world, options);
+  auto ada = a.connect();
+  world.partition({a});  // b and c are the other side.
+  b.emit("news");
+  world.advance(10s);
+  EXPECT_EQ(ada.waiting(), 0U);
+  world.heal();
+  world.advance(15s);
+  ada.expect("news");
+  a.freeze();  // like SIGSTOP
+  const auto late_client = a.connect();
+  EXPECT_FALSE(late_client.connected());
+  a.thaw();
+  EXPECT_TRUE(late_client.connected());
+  a.crash();  // like kill -9
+  EXPECT_EQ(ada.disconnect_reason(), "transport close");
+  // end
+}
+
 }  // namespace

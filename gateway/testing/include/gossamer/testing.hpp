@@ -67,7 +67,7 @@ class world {
   /// A test must call it after it has called the server (`io.emit(...)`) or sent a message to an
   /// actor.
   /// Errors: throws std::logic_error if the work never ends, as with a handler that posts itself
-  /// again.
+  /// again. It assumes that after 500,000 turns of the lanes, or a minute of CPU time.
   void run();
   /// Moves the clock forward, and runs everything that becomes due on the way.
   void advance(std::chrono::nanoseconds interval);
@@ -76,6 +76,13 @@ class world {
   /// Returns false if the condition is still false after `timeout` of real time.
   [[nodiscard]] bool run_until(const std::function<bool()>& condition,
                                std::chrono::milliseconds timeout = std::chrono::seconds(10));
+
+  /// Cuts the network between these nodes and all others, until `heal`. Each call makes a further
+  /// side. Clients stay connected, and the nodes notice the partition as time passes.
+  /// Errors: throws std::logic_error for a server that is not a running node of this world.
+  void partition(const std::vector<std::reference_wrapper<server>>& side);
+  /// Ends all partitions. The nodes find each other again as time passes.
+  void heal();
 
   /// Prepares the program's own actor system for this world. Use it in place of
   /// gossamer::configure.
@@ -148,6 +155,16 @@ class server : public gossamer::server {
   /// Works like `request`, but does not wait for the response.
   [[nodiscard]] pending_response start_request(std::string_view method, std::string_view target,
                                                const request_options& options = {});
+
+  /// Ends the server as `kill -9` would. Its connections break, it tells no node, and none of its
+  /// code runs again, not even a destructor. So its memory and descriptors stay until the process
+  /// ends. Functions that `blocking` has begun may finish.
+  /// Errors: throws std::logic_error if the server uses the program's own actor system.
+  void crash();
+  /// Stops the server as SIGSTOP would, with the other servers of its actor system. Its connections
+  /// stay open, and their messages wait until `thaw`.
+  void freeze();
+  void thaw();
 
   [[nodiscard]] world& time() { return world_; }
   void run() { world_.run(); }
