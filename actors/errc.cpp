@@ -32,7 +32,7 @@ error_words words_of(errc code) {
     case errc::reserved_event_name: return {"reserved_event_name", "the event's name is reserved"};
     case errc::too_many_watches: return {"too_many_watches", "this server watches too many rooms"};
     case errc::unknown_message_type:
-      return {"unknown_message_type", "a program has not registered this message type"};
+      return {"unknown_message_type", "a type is not registered, or has changed"};
     case errc::message_too_large:
       return {"message_too_large", "the message is too large for another node"};
     case errc::link_full: return {"link_full", "too many messages wait"};

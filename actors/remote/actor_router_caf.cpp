@@ -18,6 +18,7 @@
 
 #include <algorithm>
 #include <fmt/ranges.h>
+#include <iterator>
 #include <stdexcept>
 #include <thread>
 
@@ -28,9 +29,9 @@ using cluster::priority;
 namespace {
 
 constexpr auto any_number = ~std::uint64_t{0};
-/// The release that has last added frames. Release 0.8 sends those frames only to nodes whose hello
-/// ends with this byte.
-constexpr char own_release = 8;
+/// The release that has last added frames. A node gets those frames only if its hello ends with at
+/// least this byte.
+constexpr std::uint8_t own_release = 9;
 
 std::string frame_of(actor_frame kind) {
   return {static_cast<char>(kind)};
@@ -45,6 +46,13 @@ std::string frame_of(actor_frame kind, std::uint64_t number) {
 void put_name(std::string& frame, const named_actor& entry) {
   wire::put_varint(frame, entry.actor);
   wire::put_text(frame, entry.name);
+}
+
+/// Returns the envelope in a `measured` frame, which is all that release 0.8 knows.
+bytes without_sizes(const bytes& measured) {
+  wire::reader frame(measured.view().substr(1));
+  (void)frame.text(any_number);
+  return bytes(frame.take(frame.left()));
 }
 
 remote_proxy& as_proxy(const caf::strong_actor_ptr& proxy) {
@@ -117,7 +125,7 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   std::shared_lock gate_lock(gate_);
   if (ended_) return matches;
   const auto wanted_signatures = wanted == nullptr ? std::set<std::string>() : wanted(system_);
-  const actor_interface interface = interface_with(wanted_signatures);
+  std::vector<caf::actor> partial_matches;
   bool has_mismatch = false;
   auto holders = names_.find(name);
   if (holders.local_actor != 0)
@@ -125,15 +133,20 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   for (const auto& [node, actor] : holders.elsewhere) {
     if (matches.size() >= count_max) break;
     const bool is_local = holders.local_actor == actor && node == system_.node();
-    const auto handle = is_local ? own_actor(actor) : proxies_.get_or_put(node, actor);
-    if (handle == nullptr) continue;
-    const bool fits =
-        interface.empty() ||
-        (is_local ? std::ranges::includes(interface_with(handle->get()->message_types()), interface)
-                  : has_interface(node, {name, actor}, interface));
-    if (fits) matches.push_back(caf::actor_cast<caf::actor>(handle));
-    has_mismatch |= !fits;
+    const auto handle =
+        caf::actor_cast<caf::actor>(is_local ? own_actor(actor) : proxies_.get_or_put(node, actor));
+    if (!handle) continue;
+    const std::size_t missing_count = missing_of(wanted_signatures, name, handle).size();
+    if (missing_count == 0) {
+      matches.push_back(handle);
+    } else if (missing_count < wanted_signatures.size()) {
+      partial_matches.push_back(handle);
+    } else {
+      has_mismatch = true;
+    }
   }
+  matches.append_range(partial_matches);
+  matches.resize(std::min(matches.size(), count_max));
   gate_lock.unlock();
   if (has_mismatch && log_limiter_.allows(name, clock::now()))
     service_->log().warn(
@@ -143,11 +156,30 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   return matches;
 }
 
-bool actor_router::has_interface(const caf::node_id& node, const named_actor& holder,
-                                 const actor_interface& wanted) {
-  const auto member_id = names_.member_with(node);
+std::vector<std::string> actor_router::missing_signatures(const std::string& name,
+                                                          const caf::actor& actor,
+                                                          signature_source wanted) {
+  const std::shared_lock gate_lock(gate_);
+  if (ended_ || wanted == nullptr) return {};
+  return missing_of(wanted(system_), name, actor);
+}
+
+std::vector<std::string> actor_router::missing_of(const std::set<std::string>& wanted,
+                                                  const std::string& name,
+                                                  const caf::actor& actor) {
+  std::vector<std::string> missing;
+  if (wanted.empty()) return missing;
+  const auto* const proxy =
+      dynamic_cast<const remote_proxy*>(caf::actor_cast<caf::abstract_actor*>(actor));
+  if (proxy == nullptr) {
+    std::ranges::set_difference(wanted, actor->message_types(), std::back_inserter(missing));
+    return missing;
+  }
   const std::lock_guard lock(mutex_);
-  return member_id && interfaces_.includes(*member_id, holder, wanted);
+  std::ranges::copy_if(wanted, std::back_inserter(missing), [&](const std::string& signature) {
+    return !interfaces_.includes(proxy->home(), {name, actor.id()}, interface_with({signature}));
+  });
+  return missing;
 }
 
 std::string actor_router::interface_frame(const named_actor& holder,
@@ -307,7 +339,7 @@ void actor_router::send_hello(const node_id& target, bool wants_reply) {
   caf::binary_serializer sink(&unit_, frame);
   auto system_id = system_.node();
   (void)sink(view_.now(), system_id, peers_[target].own_meeting);
-  frame.push_back(own_release);
+  frame.push_back(static_cast<char>(own_release));
   send_control(target, bytes(frame.data(), frame.size()));
   constexpr std::size_t frame_bytes = 32U << 10U;
   auto names = frame_of(actor_frame::names);
@@ -412,11 +444,19 @@ void actor_router::close() {
 void actor_router::receive(const node_id& sender, std::string_view bytes_of_frame) {
   if (!peers_.contains(sender)) return;
   wire::reader frame(bytes_of_frame);
-  switch (const auto kind = static_cast<actor_frame>(frame.u8())) {
+  auto kind = static_cast<actor_frame>(frame.u8());
+  std::string_view sizes;
+  if (kind == actor_frame::measured) {
+    sizes = frame.text(any_number);
+    kind = static_cast<actor_frame>(frame.u8());
+  }
+  switch (kind) {
+    case actor_frame::measured: return;  // The frame is damaged.
     case actor_frame::envelope:
     case actor_frame::staged_envelope:
-      return on_envelope(sender, bytes_of_frame.substr(1), kind == actor_frame::staged_envelope);
-    case actor_frame::room_envelope: return on_room_envelope(sender, frame);
+      return on_envelope(sender,
+                         {frame.take(frame.left()), sizes, kind == actor_frame::staged_envelope});
+    case actor_frame::room_envelope: return on_room_envelope(sender, frame, sizes);
     case actor_frame::interface: {
       const std::lock_guard lock(mutex_);
       return interfaces_.hear(sender, frame);
@@ -467,8 +507,10 @@ void actor_router::on_hello(const node_id& sender, wire::reader frame) {
   std::uint64_t number = 0;
   caf::node_id peer_system;
   std::uint64_t meeting = 0;
+  std::uint8_t release = 0;
   caf::binary_deserializer source(&unit_, rest.data(), rest.size());
-  if (source(number, peer_system, meeting) || !peer_system) return;
+  if (source(number, peer_system, meeting, release) || !peer_system) return;
+  peers_[sender].takes_sizes = release >= own_release;
   // A hello shows that the sender counts this node as a member. This node's view now gets a higher
   // number than the sender's, so that a new owner of a key here outranks an old owner there.
   view_.heard(number);
@@ -643,7 +685,8 @@ void actor_router::send_room_frame(node::node_port& port, const room_address& ro
     (void)node_.send(member_id, outgoing.frame, priority::data, /*is_envelope=*/true);
 }
 
-void actor_router::on_room_envelope(const node_id& sender, wire::reader frame) {
+void actor_router::on_room_envelope(const node_id& sender, wire::reader frame,
+                                    std::string_view sizes) {
   room_address room;
   for (std::string* const name : {&room.scope, &room.nsp, &room.name})
     *name = frame.text(cluster::bounds::room_bytes_max);
@@ -655,8 +698,7 @@ void actor_router::on_room_envelope(const node_id& sender, wire::reader frame) {
     // A node without such actors need not know the message's type.
     if (frame.failed() || rooms == nullptr || !rooms->may_have_actors(room)) continue;
     envelope incoming;
-    caf::error error =
-        decode(sender, wire::reader(frame).take(frame.left()), /*has_stages=*/false, incoming);
+    caf::error error = decode(sender, {wire::reader(frame).take(frame.left()), sizes}, incoming);
     if (!error && !rooms->deliver(room, std::move(incoming.sender), std::move(incoming.content),
                                   frame.left()))
       error = error_with(errc::lane_full, "for the actors of a room");
@@ -762,8 +804,12 @@ void actor_router::send_frame(const outgoing_frame& outgoing) {
   } else if (!peers_.contains(outgoing.target)) {
     refuse(caf::exit_reason::remote_link_unreachable, outgoing.requester, outgoing.id);
     node_.dropped_for(outgoing.target, /*affects_clients=*/false);
-  } else if (const auto error = node_.send(outgoing.target, outgoing.frame, outgoing.urgency,
-                                           /*is_envelope=*/true)) {
+  } else if (const auto error =
+                 node_.send(outgoing.target,
+                            peers_[outgoing.target].takes_sizes ? outgoing.frame
+                                                                : without_sizes(outgoing.frame),
+                            outgoing.urgency,
+                            /*is_envelope=*/true)) {
     refuse(error_with(errc::link_full, error.message()), outgoing.requester, outgoing.id);
   } else {
     ++sent_count_;
@@ -794,10 +840,10 @@ std::size_t actor_router::unread_bytes_for_names() const {
 // CAF decodes a handle to an actor of this node only if the actor is in its registry. An ended
 // actor is replaced there by a proxy for the time of the decoding. If an actor ends meanwhile, the
 // decoding is repeated.
-caf::error actor_router::decode(const node_id& sender, std::string_view frame, bool has_stages,
+caf::error actor_router::decode(const node_id& sender, const encoded_envelope& input,
                                 envelope& output) {
   auto& registry = system_.registry();
-  auto own_handles = handles_in(frame, own_node_);
+  auto own_handles = handles_in(input.fields, own_node_);
   std::erase_if(own_handles, [this](const auto& handle) { return handle.node != own_node_; });
   const auto is_missing = [&](const auto& handle) { return registry.get(handle.actor) == nullptr; };
   std::vector<caf::strong_actor_ptr> ended_actors;
@@ -810,8 +856,7 @@ caf::error actor_router::decode(const node_id& sender, std::string_view frame, b
       as_proxy(ended_actors.back()).mark_as_exited();
       registry.put(handle.actor, ended_actors.back());
     }
-    error =
-        decode_envelope(unit_, names_.system_of(sender), wire::reader(frame), has_stages, output);
+    error = decode_envelope(unit_, names_.system_of(sender), input, output);
   } while (std::ranges::any_of(own_handles, is_missing));
   for (const auto& actor : ended_actors)
     as_proxy(actor).kill_proxy(nullptr, caf::exit_reason::unknown);
@@ -819,9 +864,9 @@ caf::error actor_router::decode(const node_id& sender, std::string_view frame, b
   return error;
 }
 
-void actor_router::on_envelope(const node_id& sender, std::string_view frame, bool has_stages) {
+void actor_router::on_envelope(const node_id& sender, const encoded_envelope& input) {
   envelope incoming;
-  const auto error = decode(sender, frame, has_stages, incoming);
+  const auto error = decode(sender, input, incoming);
   if (incoming.local_sender != 0) {
     incoming.sender = own_actor(incoming.local_sender);
     // A request that has come back to its own node will be answered here, without this router.
@@ -832,7 +877,7 @@ void actor_router::on_envelope(const node_id& sender, std::string_view frame, bo
   if (error)
     return refuse(error, incoming.id.is_response() ? receiver : incoming.sender, incoming.id);
   if (incoming.id.is_response()) known_actors_.end_request(incoming.receiver, incoming.id);
-  const std::size_t size = frame.size();
+  const std::size_t size = input.fields.size();
   if (receiver == nullptr) {
     // The receiver has ended, which its proxy will learn. Only an answer is dropped silently,
     // because nobody waits for it.

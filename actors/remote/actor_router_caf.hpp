@@ -43,6 +43,9 @@ class actor_router final : public remote_actors,
   void remove(const std::string& name) override { names_.remove(name); }
   [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
                                              signature_source wanted) override;
+  [[nodiscard]] std::vector<std::string> missing_signatures(const std::string& name,
+                                                            const caf::actor& actor,
+                                                            signature_source wanted) override;
   void on_names_change(std::function<void(const std::string& name)> listener) override {
     names_.add_listener(std::move(listener));
   }
@@ -88,9 +91,7 @@ class actor_router final : public remote_actors,
       return static_cast<actor_frame>(frame.view().front());
     }
     [[nodiscard]] bool is_envelope() const {
-      return !frame.empty() &&
-             (kind() == actor_frame::envelope || kind() == actor_frame::staged_envelope ||
-              kind() == actor_frame::room_envelope);
+      return !frame.empty() && kind() == actor_frame::measured;
     }
     [[nodiscard]] bool changes_link() const {
       return kind() == actor_frame::link || kind() == actor_frame::unlink;
@@ -103,6 +104,7 @@ class actor_router final : public remote_actors,
     /// The numbers of the views in which this node has met the peer, and the peer this node.
     std::uint64_t own_meeting = 0;
     std::uint64_t peer_meeting = 0;
+    bool takes_sizes = false;  // Its hello has said that it knows `measured` frames.
   };
 
   caf::strong_actor_ptr make_proxy(caf::node_id node, caf::actor_id actor) override;
@@ -110,8 +112,9 @@ class actor_router final : public remote_actors,
   [[nodiscard]] caf::strong_actor_ptr new_proxy(caf::node_id node, caf::actor_id actor,
                                                 const node_id& home);
 
-  [[nodiscard]] bool has_interface(const caf::node_id& node, const named_actor& holder,
-                                   const actor_interface& wanted);
+  [[nodiscard]] std::vector<std::string> missing_of(const std::set<std::string>& wanted,
+                                                    const std::string& name,
+                                                    const caf::actor& actor);
   /// Returns the `interface` frame for a name of this node, or an empty text if its actor is not
   /// typed.
   [[nodiscard]] static std::string interface_frame(const named_actor& holder,
@@ -159,11 +162,11 @@ class actor_router final : public remote_actors,
   void on_ended(const node_id& sender, wire::reader frame);
   void on_link(const node_id& sender, actor_frame kind, wire::reader frame);
   void on_names(const node_id& sender, wire::reader frame);
-  void on_envelope(const node_id& sender, std::string_view frame, bool has_stages);
+  void on_envelope(const node_id& sender, const encoded_envelope& input);
   void await_answer();
-  void on_room_envelope(const node_id& sender, wire::reader frame);
+  void on_room_envelope(const node_id& sender, wire::reader frame, std::string_view sizes);
   /// Works like `decode_envelope`, but no handle of an actor arrives empty.
-  [[nodiscard]] caf::error decode(const node_id& sender, std::string_view frame, bool has_stages,
+  [[nodiscard]] caf::error decode(const node_id& sender, const encoded_envelope& input,
                                   envelope& output);
   /// Returns the counter of the bytes from other nodes that wait in the actor's mailbox.
   [[nodiscard]] arrived_envelope::counter unread_of(caf::actor_id actor);

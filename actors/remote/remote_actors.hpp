@@ -71,9 +71,13 @@ class remote_actors {
   using signature_source = std::set<std::string> (*)(const caf::actor_system&);
   /// Returns at most `count_max` actors with this name, beginning with the actor of this node.
   /// Their order stays the same as long as the same actors have the name. With `wanted`, an actor
-  /// that lacks one of these signatures is logged and left out.
+  /// that lacks some of these signatures comes last, and one that lacks all is logged and left out.
   [[nodiscard]] virtual std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
                                                      signature_source wanted) = 0;
+  /// Returns those of the `wanted` signatures that an actor with this name lacks.
+  [[nodiscard]] virtual std::vector<std::string> missing_signatures(const std::string& name,
+                                                                    const caf::actor& actor,
+                                                                    signature_source wanted) = 0;
 
   /// Calls `listener`, on any thread, whenever a name may have changed on any node. An empty name
   /// stands for all names. The listener must not call this object.

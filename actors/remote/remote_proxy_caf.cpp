@@ -2,10 +2,10 @@
 // two nodes, each with its receiver, request id and sender.
 #include "actors/remote/remote_proxy_caf.hpp"
 
+#include "actors/remote/message_content_caf.hpp"
 #include "actors/remote/socket_messages_caf.hpp"
 #include "gossamer/actors.hpp"
 
-#include <boost/core/demangle.hpp>
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
 #include <caf/default_attachable.hpp>
@@ -30,42 +30,6 @@ enum class sender_kind : std::uint8_t {
   actor_of_another_node,
   actor_of_the_receiver
 };
-
-std::string unknown_type_within(const caf::actor_system& system,
-                                const caf::type_erased_tuple& content, std::size_t index);
-
-/// Returns the name of a type in the message that the program has not registered, or an empty text.
-/// Without this test, CAF would complain on stderr for each such message.
-std::string unknown_type_in(const caf::actor_system& system,
-                            const caf::type_erased_tuple& content) {
-  const auto& types = system.types();
-  for (std::size_t i = 0; i < content.size(); ++i) {
-    if (std::string inner_type = unknown_type_within(system, content, i); !inner_type.empty())
-      return inner_type;
-    const auto type = content.type(i);
-    if (types.portable_name(type) != types.default_type_name()) continue;
-    return type.second == nullptr ? "?" : boost::core::demangle(type.second->name());
-  }
-  return {};
-}
-
-/// Looks into the values of CAF that contain a further message.
-std::string unknown_type_within(const caf::actor_system& system,
-                                const caf::type_erased_tuple& content, std::size_t index) {
-  const caf::message* inner = nullptr;
-  if (content.match_element<caf::message>(index)) {
-    inner = &content.get_as<caf::message>(index);
-  } else if (content.match_element<caf::open_stream_msg>(index)) {
-    inner = &content.get_as<caf::open_stream_msg>(index).msg;
-  } else if (content.match_element<caf::downstream_msg>(index)) {
-    const auto& part = content.get_as<caf::downstream_msg>(index).content;
-    if (const auto* const batch = caf::get_if<caf::downstream_msg::batch>(&part))
-      inner = &batch->xs;
-  } else if (content.match_element<caf::error>(index) && content.get_as<caf::error>(index)) {
-    inner = &content.get_as<caf::error>(index).context();
-  }
-  return inner == nullptr ? std::string() : unknown_type_in(system, *inner);
-}
 
 /// CAF sorts a message into a queue by its id, and the queues of streams trust its content.
 bool fits_its_queue(const envelope& message) {
@@ -254,12 +218,18 @@ caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
     if (auto stages = message.stages; !stages.empty()) {
       if (auto error = sink(stages)) return error;
     }
-    return caf::message::save(sink, message.content());
+    std::string sizes;
+    if (auto error = write_content(sink, message.content(), sizes)) return error;
+    head = static_cast<char>(actor_frame::measured);
+    wire::put_text(head, sizes);
+    output.insert(output.begin(), head.begin(), head.end());
+    return {};
   });
 }
 
 caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
-                           wire::reader frame, bool has_stages, envelope& output) {
+                           const encoded_envelope& input, envelope& output) {
+  wire::reader frame(input.fields);
   constexpr auto number_max = ~std::uint64_t{0};
   output.receiver = frame.varint(number_max);
   output.id = caf::message_id(frame.varint(number_max));  // `make_message_id` would change it.
@@ -275,8 +245,8 @@ caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_s
     if (kind == sender_kind::actor_of_another_node) {
       if (auto error = source(output.sender)) return error;
     }
-    if (auto error = has_stages ? source(output.stages) : caf::error()) return error;
-    auto error = output.content.load(source);  // `source(output.content)` would lose the error.
+    if (auto error = input.has_stages ? source(output.stages) : caf::error()) return error;
+    auto error = read_content(source, wire::reader(input.sizes), output.content);
     if (!error && !fits_its_queue(output)) return caf::sec::unexpected_message;
     if (!error) output.addresses = rest.substr(rest.size() - source.remaining());
     if (error != caf::sec::unknown_type) return error;
@@ -306,8 +276,10 @@ std::string encode_context(caf::actor_system& system, const caf::error& reason) 
 caf::message decode_context(caf::execution_unit& unit, std::string_view encoded) {
   caf::message context;
   caf::binary_deserializer source(&unit, encoded.data(), encoded.size());
-  if (encoded.empty() || !guarded([&] { return context.load(source); })) return context;
-  return caf::make_message("the reason has a type that this node has not registered");
+  if (encoded.empty() ||
+      (!guarded([&] { return context.load(source); }) && source.remaining() == 0))
+    return context;
+  return caf::make_message(unreadable_context);
 }
 
 caf::error error_with(errc code, const std::string& details) {

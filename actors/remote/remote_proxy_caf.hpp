@@ -43,6 +43,7 @@ enum class actor_frame : std::uint8_t {
   staged_envelope = 11,  // An envelope whose result goes on to further actors.
   room_envelope = 12,    // An envelope for the actors in a room.
   interface = 13,        // The actor with a name is typed, and has these signatures.
+  measured = 14,         // One of the three envelopes follows the sizes of its message's values.
 };
 
 /// A link between actors of two nodes works from the side that has made it. There, the end of the
@@ -134,8 +135,8 @@ class arrived_envelope final : public caf::mailbox_element {
   const counter unread_;
 };
 
-/// Appends `message` to `output`, as an envelope for this actor of `receiver_system`. Only a
-/// `staged_envelope` carries the message's stages.
+/// Appends `message` to the frame in `output`, as an envelope for this actor of `receiver_system`,
+/// and makes that a `measured` frame. Only a `staged_envelope` carries the message's stages.
 /// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or the errors of the
 /// message's own `inspect`.
 [[nodiscard]] caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
@@ -143,6 +144,12 @@ class arrived_envelope final : public caf::mailbox_element {
                                          const caf::mailbox_element& message,
                                          std::vector<char>& output);
 
+/// An envelope as it has arrived.
+struct encoded_envelope {
+  std::string_view fields;
+  std::string_view sizes;  // It is empty if release 0.8 has sent the envelope.
+  bool has_stages = false;
+};
 struct envelope {
   std::uint64_t receiver = 0;
   caf::message_id id;
@@ -156,7 +163,7 @@ struct envelope {
 /// Decodes an envelope into `output`. `peer_system` is CAF's id of the node that has sent it. After
 /// an error, `output` may still name the sender, so that the sender can be told.
 [[nodiscard]] caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
-                                         wire::reader frame, bool has_stages, envelope& output);
+                                         const encoded_envelope& input, envelope& output);
 
 /// The most bytes of an exit reason's context that reach another node.
 inline constexpr std::size_t reason_bytes_max = 64U << 10U;

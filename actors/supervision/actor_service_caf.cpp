@@ -500,7 +500,8 @@ void actor_service_driver::point_handles(const changed_names& changed, time_poin
     std::vector<stable_handle::target> targets;
     for (const caf::actor& actor : *chosen) {
       if (remote_proxy* const proxy = proxy_in(actor)) proxy->mark_as_target();
-      targets.push_back({caf::actor_cast<caf::strong_actor_ptr>(actor)});
+      targets.push_back({.actor = caf::actor_cast<caf::strong_actor_ptr>(actor),
+                         .missing_signatures = names_->missing_signatures(name, actor, wanted)});
     }
     handle.set_targets(std::move(targets), version);
     if (const auto since = handle.refuse_older(now - wait_time_max,

@@ -2,6 +2,7 @@
 // several threads encode their messages in parallel.
 #include "actors/supervision/stable_handle_caf.hpp"
 
+#include "actors/remote/message_content_caf.hpp"
 #include "actors/remote/remote_proxy_caf.hpp"
 #include "actors/supervision/request_tracker_caf.hpp"
 #include "runtime/lanes/scheduler_caf.hpp"
@@ -17,10 +18,10 @@
 namespace gossamer::detail {
 namespace {
 
-void send_to(const stable_handle::target& receiver, caf::mailbox_element_ptr message,
-             caf::execution_unit* unit) {
-  if (receiver.tracker != nullptr) request_tracker::of(receiver.tracker).track(*message);
-  receiver.actor->enqueue(std::move(message), unit);
+bool lacks_signature(const stable_handle::target& receiver, const caf::mailbox_element& message) {
+  return std::ranges::any_of(receiver.missing_signatures, [&](const std::string& signature) {
+    return has_signature(*receiver.actor->home_system, message.content(), signature);
+  });
 }
 
 bool is_ending(const caf::strong_actor_ptr& actor) {
@@ -55,13 +56,25 @@ bool stable_handle::take_exit(const caf::mailbox_element& message) {
   return options_.on_exit || is_from_link;
 }
 
-const stable_handle::target* stable_handle::next_target() {
+const stable_handle::target* stable_handle::next_target(const caf::mailbox_element& message) {
   if (targets_version_ != version_) return nullptr;
+  const target* unfit = nullptr;
   for (std::size_t count = targets_->size(); count != 0; --count) {
     const target& candidate = (*targets_)[next_index_++ % targets_->size()];
-    if (!is_ending(candidate.actor)) return &candidate;
+    if (is_ending(candidate.actor)) continue;
+    if (!lacks_signature(candidate, message)) return &candidate;
+    unfit = &candidate;
   }
-  return nullptr;
+  return unfit;
+}
+
+void stable_handle::send_to(const target& receiver, caf::mailbox_element_ptr message,
+                            caf::execution_unit* unit) {
+  if (lacks_signature(receiver, *message))
+    return refuse(*message, error_with(errc::actor_unavailable, options_.name),
+                  "no actor with the name has the signature of the message");
+  if (receiver.tracker != nullptr) request_tracker::of(receiver.tracker).track(*message);
+  receiver.actor->enqueue(std::move(message), unit);
 }
 
 // A message that cannot be encoded is refused when it is sent to another node.
@@ -81,7 +94,7 @@ caf::mailbox_element_ptr stable_handle::take_oldest() {
 void stable_handle::enqueue(caf::mailbox_element_ptr message, caf::execution_unit* unit) {
   if (take_exit(*message)) return;
   std::unique_lock lock(mutex_);
-  if (const target* const receiver = waiting_.empty() ? next_target() : nullptr) {
+  if (const target* const receiver = waiting_.empty() ? next_target(*message) : nullptr) {
     const target_list targets_in_use = targets_;
     lock.unlock();
     return send_to(*receiver, std::move(message), unit);
@@ -152,7 +165,8 @@ bool stable_handle::replace_targets(std::vector<target> targets, const char* ref
   if (targets != *targets_)
     former =
         std::exchange(targets_, std::make_shared<const std::vector<target>>(std::move(targets)));
-  while (const target* const receiver = waiting_.empty() ? nullptr : next_target())
+  while (const target* const receiver =
+             waiting_.empty() ? nullptr : next_target(*waiting_.front().message))
     send_to(*receiver, take_oldest(), nullptr);
   if (waiting_.empty()) released.swap(self_);
   lock.unlock();

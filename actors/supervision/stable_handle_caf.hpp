@@ -52,6 +52,8 @@ class stable_handle final : public caf::monitorable_actor {
   struct target {
     caf::strong_actor_ptr actor;
     caf::strong_actor_ptr tracker{};  // If set, a `request_tracker` for the actor.
+    /// The handle's signatures that the actor lacks. It gets no messages that have one of them.
+    std::vector<std::string> missing_signatures{};
     bool operator==(const target&) const = default;
   };
 
@@ -99,7 +101,9 @@ class stable_handle final : public caf::monitorable_actor {
 
   /// Returns true if the message was an exit message that no target should get.
   [[nodiscard]] bool take_exit(const caf::mailbox_element& message);
-  [[nodiscard]] const target* next_target();
+  /// Prefers a target that has the message's signature. Returns null if no target lives.
+  [[nodiscard]] const target* next_target(const caf::mailbox_element& message);
+  void send_to(const target& receiver, caf::mailbox_element_ptr message, caf::execution_unit* unit);
   [[nodiscard]] std::size_t size_of(const caf::mailbox_element& message);
   [[nodiscard]] caf::mailbox_element_ptr take_oldest();
   /// Returns false, and does nothing, if `version` is out of date.

@@ -5,6 +5,7 @@
 #include <caf/event_based_actor.hpp>
 
 #include <gossamer/actors.hpp>
+#include <gossamer/entities.hpp>
 #include <gossamer/server.hpp>
 #include <gossamer/waiting.hpp>
 #include <string>
@@ -85,6 +86,15 @@ void asks_typed(gossamer::socket s, const pricer& prices) {
   (void)gossamer::request(s, prices, std::chrono::seconds(1), caf::get_atom::value, 1LL);
   (void)gossamer::request(s, prices, std::chrono::seconds(1), 1.5);  // refused: this typed actor has no signature for the values of the request
   (void)gossamer::request(s, prices, std::chrono::seconds(1), caf::put_atom::value, 1L);  // refused: this typed actor has no signature for the values of the request
+}
+
+struct watched_lot {
+  std::vector<caf::actor> watchers;
+};
+BOOST_DESCRIBE_STRUCT(watched_lot, (), (watchers))
+
+void states(gossamer::server& io) {
+  (void)io.entities<watched_lot>("lot");  // refused: a state outlives actors, so it cannot hold their handles or groups
 }
 
 caf::behavior idle_actor();

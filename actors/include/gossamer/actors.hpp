@@ -33,6 +33,7 @@
 #pragma once
 
 #include "gossamer/detail/data_types.hpp"
+#include "gossamer/detail/described_messages.hpp"
 #include "gossamer/detail/format.hpp"
 #include "gossamer/detail/typed_actors.hpp"
 #include "gossamer/log.hpp"
@@ -106,6 +107,8 @@ namespace detail {
 template <class Message>
 concept actor_message = is_one_of<Message, emit_event, emit_event_with_ack, client_ack, join_rooms,
                                   leave_rooms, disconnect_socket, room_event>;
+template <actor_message Message>
+inline constexpr bool is_only_for_messages<Message> = true;
 }  // namespace detail
 
 /// CAF calls these two functions to carry the messages above to another node, also as fields of

@@ -25,7 +25,7 @@ enum class errc {
   reserved_event_name,  // Socket.IO uses this name: connect, disconnect, ...
   too_many_watches,     // the server has reached its limit of `room_handle::watch`
   // These errors concern messages to actors of other nodes.
-  unknown_message_type,  // one of the two programs has not registered the type
+  unknown_message_type,  // one of the two programs has not registered or cannot read the type
   message_too_large,     // the message has more than 1 MiB
   link_full,             // the queue for the node or the actor is full
   // These errors concern calls to entities.

@@ -1,6 +1,7 @@
 // The examples of docs/api/cluster.md: nodes that know each other.
 #include "tests/unit/api/site.hpp"
 
+#include <boost/describe.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
@@ -12,20 +13,17 @@
 #include <gossamer/actors.hpp>
 #include <gossamer/cluster.hpp>
 #include <iostream>
+#include <optional>
 #include <sstream>
 
 namespace gossamer::api {
+namespace {
 
 struct wish {
   std::string player;
-  int rating = 0;
+  std::optional<int> rating;
 };
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& inspector, wish& message) {
-  return inspector(message.player, message.rating);
-}
-
-namespace {
+BOOST_DESCRIBE_STRUCT(wish, (), (player, rating))
 
 gossamer::options node_options(const std::string& name, const std::string& seed = {}) {
   gossamer::options options;
@@ -173,11 +171,8 @@ TEST(ApiCluster, Status) {
 TEST(ApiCluster, Actors) {
   auto options = node_options("a");
   // example: options::actor_system
-  // struct wish { std::string player; int rating; };
-  // template <class Inspector>
-  // typename Inspector::result_type inspect(Inspector& inspector, wish& message) {
-  //   return inspector(message.player, message.rating);
-  // }
+  // struct wish { std::string player; std::optional<int> rating; };
+  // BOOST_DESCRIBE_STRUCT(wish, (), (player, rating))
   options.actor_system = [](caf::actor_system_config& config) {
     config.add_message_type<wish>("wish");  // the same name on all nodes
   };

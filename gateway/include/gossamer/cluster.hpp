@@ -141,8 +141,8 @@ class cluster_handle {
   [[nodiscard]] caf::actor find(std::string_view name) const;
   /// Returns the actors with this name on all nodes.
   [[nodiscard]] std::vector<caf::actor> find_all(std::string_view name) const;
-  /// These two functions return handles of a `caf::typed_actor`. They leave out, and log, an actor
-  /// that lacks one of its signatures.
+  /// These two functions return handles of a `caf::typed_actor`. An actor that lacks some of its
+  /// signatures comes last. One that lacks all is left out, and logged.
   template <class Handle>
   [[nodiscard]] Handle find(std::string_view name) const {
     using typed = detail::typed_handle<Handle>;

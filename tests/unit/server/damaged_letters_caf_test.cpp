@@ -43,6 +43,7 @@ struct lone_node {
     return matches.empty() ? caf::actor() : matches.front();
   }
   void receive(const node_id& from, std::string frame) {
+    if (hears_release_8 && frame.starts_with('\4')) frame.back() = 8;
     (void)runtime.lanes().service().post([this, from, frame = std::move(frame)] {
       heard.push_back(frame);
       actors->receive(from, frame);
@@ -54,6 +55,7 @@ struct lone_node {
   std::shared_ptr<detail::remote_actors> actors =
       detail::make_remote_actors(runtime.system(), runtime.lanes());
   std::vector<std::string> heard;
+  bool hears_release_8 = false;
 };
 
 struct two_lone_nodes {
@@ -123,7 +125,17 @@ TEST(ActorHello, EndsWithTheRelease) {
   both.a.on_service([&] { frames = both.a.heard; });
   const auto hello = std::ranges::find(frames, '\4', [](const auto& frame) { return frame[0]; });
   ASSERT_NE(hello, frames.end());
-  EXPECT_EQ(hello->back(), 8);
+  EXPECT_EQ(hello->back(), 9);
+}
+
+TEST(ActorHello, OfRelease8GetsEnvelopesWithoutSizes) {
+  two_lone_nodes both;
+  both.a.hears_release_8 = both.b.hears_release_8 = true;
+  both.meet();
+  EXPECT_EQ(both.converse(), "hello heard");
+  both.a.on_service([&] {
+    for (const std::string& frame : both.a.heard) EXPECT_LE(frame[0], 13);
+  });
 }
 
 TEST(DamagedLetters, HarmNobody) {
@@ -136,10 +148,10 @@ TEST(DamagedLetters, HarmNobody) {
   both.b.on_service([&] { to_b = both.b.heard; });
   ASSERT_FALSE(to_a.empty());
   ASSERT_FALSE(to_b.empty());
-  // The frame for a room's actors has three names and then an envelope.
-  const auto envelope = std::ranges::find(to_a, '\1', [](const auto& frame) { return frame[0]; });
+  // The frame for a room's actors has three names between the sizes and the envelope.
+  const auto envelope = std::ranges::find(to_a, '\16', [](const auto& frame) { return frame[0]; });
   ASSERT_NE(envelope, to_a.end());
-  to_a.push_back("\14\1s\1/\1r" + envelope->substr(1));
+  to_a.push_back(std::string(*envelope).replace(2 + (*envelope)[1], 1, "\14\1s\1/\1r"));
   std::mt19937 random(1);
   for (int i = 0; i < 5'000; ++i) {
     both.a.receive(both.b.id, damaged(to_a[random() % to_a.size()], random));

@@ -208,7 +208,8 @@ TEST_P(OwnActors, KeepTheirTypeUnderAName) {
   const cluster_handle cluster = actors_node().cluster();
   EXPECT_EQ(cluster.find<doubler>("doubler").address(), untyped.address());
   EXPECT_EQ(cluster.find_all<greeter>("both").size(), 1U);
-  EXPECT_FALSE(cluster.find<polymath>("doubler"));
+  EXPECT_EQ(cluster.find<polymath>("doubler").address(), untyped.address());
+  EXPECT_FALSE(cluster.find<greeter>("doubler"));
   EXPECT_NE(log.wait_for("'doubler' is not found, because it has another type"), "");
   std::promise<int> answer;
   request(actors_node().sockets(), cluster.find<doubler>("both"), 30s, 21)
