@@ -4,6 +4,12 @@ foreach(name held_node moving_node)
   target_link_libraries(${name} PRIVATE gossamer_gateway)
   gossamer_test_options(${name})
 endforeach()
+foreach(name old_version_node new_version_node)
+  add_executable(${name} versioned_node.cpp)
+  target_link_libraries(${name} PRIVATE gossamer_gateway)
+  gossamer_test_options(${name})
+endforeach()
+target_compile_definitions(new_version_node PRIVATE NEW_VERSION)
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(server SERVER_BIN=$<TARGET_FILE:conformance>)
@@ -47,6 +53,9 @@ gossamer_threads(cluster_join_then_request)
 gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENVIRONMENT ${server} TIER extended ${several_nodes})
 gossamer_split_suite(cluster_launch EXTENDED roll killed hangs members_min
   COMMAND node launch.mjs ENVIRONMENT ${program} ${examples} ${several_nodes})
+gossamer_suite(cluster_versions COMMAND ${node_test} versions.test.mjs TIER extended ${several_nodes}
+  ENVIRONMENT OLD_VERSION_NODE=$<TARGET_FILE:old_version_node> NEW_VERSION_NODE=$<TARGET_FILE:new_version_node>)
+gossamer_threads(cluster_versions)
 gossamer_suite(cluster_removed_folder COMMAND ${node_test} removed_folder.test.mjs ENVIRONMENT ${program} TIER extended ${several_nodes})
 set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
 gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_place kill kill_in_roll rebalance silent_member
