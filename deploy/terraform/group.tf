@@ -199,6 +199,10 @@ resource "aws_autoscaling_group" "nodes" {
     preferences {
       min_healthy_percentage = 100
       max_healthy_percentage = 100 + local.surge_percent
+
+      # apply.py counts the instances in the same way.
+      standby_instances            = "Ignore"
+      scale_in_protected_instances = "Ignore"
     }
   }
 

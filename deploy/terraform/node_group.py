@@ -74,15 +74,22 @@ def is_leaving(instance: Json) -> bool:
     return bool(instance['LifecycleState'].startswith(('Terminat', 'Detach')))
 
 
-def outdated(group: Json) -> list[str]:
+def is_set_aside(instance: Json) -> bool:
+    """A refresh ignores the instances that an operator has put into Standby, or has protected from scale-in."""
+    return instance['LifecycleState'].endswith('Standby') or bool(instance.get('ProtectedFromScaleIn'))
+
+
+def outdated(group: Json, *, set_aside: bool = False) -> list[str]:
+    """Returns the instances of other releases that a refresh replaces, or else those that it ignores."""
     return [instance['InstanceId'] for instance in group['Instances']
-            if not is_leaving(instance) and release_of(instance) != release_of(group)]
+            if not is_leaving(instance) and is_set_aside(instance) == set_aside and release_of(instance) != release_of(group)]
 
 
 def with_serving_release(group: Json) -> Json | None:
     """Returns the group with the oldest release in service, because a newer one has not completed its refresh."""
     template_id = release_of(group)[0]
-    versions = [version for template, version in map(release_of, in_service(group)) if template == template_id]
+    releases = [release_of(instance) for instance in in_service(group) if not is_set_aside(instance)]
+    versions = [version for template, version in releases if template == template_id]
     if not versions:
         return None
     serving = copy.deepcopy(group)
@@ -135,12 +142,15 @@ class NodeGroup:
             return f'There is no group {self.name} in {self.region}.'
         versions = [release_of(instance)[1] for instance in in_service(group)]
         counts = ', '.join(f'{versions.count(version)} with version {version}' for version in sorted(set(versions)))
+        ignored = ', '.join(outdated(group, set_aside=True))
         return (f'The group {self.name} in {self.region} launches version {release_of(group)[1]} of its template. '
-                f'Instances in service: {counts or "none"}. {"A" if self.is_refreshing() else "No"} refresh is running.')
+                f'Instances in service: {counts or "none"}. {"A" if self.is_refreshing() else "No"} refresh is running.'
+                + (f' These are in Standby or protected, and keep another version: {ignored}.' if ignored else ''))
 
     def start_refresh(self) -> str:
         # The group's maintenance policy supplies the percentages, so new nodes start before old ones stop.
-        return str(self.scaling('start-instance-refresh', Preferences={'SkipMatching': True})['InstanceRefreshId'])
+        preferences = {'SkipMatching': True, 'StandbyInstances': 'Ignore', 'ScaleInProtectedInstances': 'Ignore'}
+        return str(self.scaling('start-instance-refresh', Preferences=preferences)['InstanceRefreshId'])
 
     def follow(self, refresh_id: str) -> None:
         """Returns when the refresh has succeeded. Raises ReleaseFailed."""

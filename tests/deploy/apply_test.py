@@ -139,6 +139,22 @@ class Apply(unittest.TestCase):
         self.assertRegex(failed_output, f"(?s)Terraform has failed.*There is no group gossamer in {REGION}")
         self.assertIn(f"in {REGION} launches version 1 of its template. Instances in service: 2 with version 1.", first_output)
 
+    def test_an_update_and_a_rollback_leave_instances_in_standby_and_protected_ones_alone(self):
+        set_aside = [{"InstanceId": f"i-{number:017x}", "HealthStatus": "Healthy", "LaunchTemplate": self.template, **state}
+                     for number, state in ((0xa00, {"LifecycleState": "Standby"}),
+                                           (0xb00, {"LifecycleState": "InService", "ProtectedFromScaleIn": "true"}))]
+        cloud.instances[:0] = set_aside
+        for instance in set_aside:
+            self.addCleanup(lambda instance=instance: cloud.instances.remove(instance))
+        self.assertRegex(operator.apply(0), r"keep another version: i-0+a00, i-0+b00\.")
+        self.assert_updated()
+
+        self.instances, template = cloud.in_service(), cloud.template()
+        operator.configure("# the next release")
+        self.end_after_one_instance("Failed")
+        operator.apply(1)
+        self.assert_serves(template)
+
     def test_an_update_waits_through_errors_and_the_same_file_at_another_path_replaces_no_node(self):
         operator.change_package()
         cloud.refusals = {"DescribeTargetHealth": 2}

@@ -23,6 +23,13 @@ def xml(value):
     return str(value)
 
 
+def preference_for(instance):
+    """The field of a request that says what a refresh does with this instance, or None for an ordinary instance."""
+    if instance["LifecycleState"] == "Standby":
+        return "Preferences.StandbyInstances"
+    return "Preferences.ScaleInProtectedInstances" if instance.get("ProtectedFromScaleIn") == "true" else None
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         request = self.rfile.read(int(self.headers["Content-Length"]))
@@ -67,7 +74,7 @@ class Refreshes(http.server.ThreadingHTTPServer):
 
     def in_service(self):
         return {one["InstanceId"]: one["LaunchTemplate"]["Version"]
-                for one in self.instances if one["LifecycleState"] == "InService"}
+                for one in self.instances if one["LifecycleState"] == "InService" and not preference_for(one)}
 
     def is_running(self):
         return bool(self.refreshes) and self.refreshes[0]["Status"] == "InProgress"
@@ -112,7 +119,7 @@ class Refreshes(http.server.ThreadingHTTPServer):
 
     def end(self, status):
         self.refreshes[0] |= {"Status": status, "StatusReason": "The test says so."}
-        self.instances = [one for one in self.instances if one["LifecycleState"] == "InService"]
+        self.instances = [one for one in self.instances if one["LifecycleState"] in ("InService", "Standby")]
 
     def answer(self, form, ask_moto):
         action, result = form["Action"], {}
@@ -123,10 +130,14 @@ class Refreshes(http.server.ThreadingHTTPServer):
             if self.is_running():
                 return self.error("InstanceRefreshInProgress")
             kept = self.template() if form.get("Preferences.SkipMatching") == "true" else None
-            self.to_replace = [one for one in self.instances if one["LaunchTemplate"] != kept]
+            outdated = [one for one in self.instances if one["LaunchTemplate"] != kept]
+            self.to_replace = [one for one in outdated if not preference_for(one)]
             result = {"InstanceRefreshId": f"refresh-{next(self.numbers)}"}
             self.refreshes.insert(0, {**result, "Status": "InProgress"})
             self.count_down(self.refreshes[0])
+            # By default, AWS waits an hour for such instances, and then fails.
+            if any(form.get(preference_for(one)) != "Ignore" for one in outdated if preference_for(one)):
+                self.end("Failed")
         elif action == "CancelInstanceRefresh":
             if not self.is_running():
                 return self.error("ActiveInstanceRefreshNotFound")
