@@ -255,8 +255,10 @@ int launch(launch_options options, bool has_tls) {
   notify_options ignored;
   std::optional<int> passed_fd;
   detail::take_over(ignored, passed_fd);
-  unique_fd listener = passed_fd ? unique_fd(*passed_fd) : open_port(options.host, options.port);
-  const auto address = http::bound_endpoint(listener.get());
+  supervisor::client_port port{
+      passed_fd ? unique_fd(*passed_fd) : open_port(options.host, options.port), nullptr};
+  const auto address = http::bound_endpoint(port.listener.get());
+  if (!passed_fd) port.reopen = [&] { return open_port(options.host, address.port); };
   const bool has_localhost = address.address == "::" || address.address == "0.0.0.0" ||
                              (address.address == "127.0.0.1" && !options.has_host);
   const auto url = fmt::format("{}://{}:{}", has_tls ? "https" : "http",
@@ -282,7 +284,7 @@ int launch(launch_options options, bool has_tls) {
   }
   print_warnings(options);
   auto secret = choose_secret(options, folder);
-  return supervisor::supervisor(options, ports, std::move(listener), url, folder, std::move(secret))
+  return supervisor::supervisor(options, ports, std::move(port), url, folder, std::move(secret))
       .run();
 }
 

@@ -323,7 +323,7 @@ void supervision::fail(std::string reason, time_point now) {
 }
 
 void supervision::end_all(time_point now) {
-  is_stopping_ = true;
+  is_stopping_ = output_.releases_port = true;
   checks_program_ = checks_health_ = false;
   rolling_index_.reset();
   surge_ = surge::none;
@@ -398,6 +398,8 @@ void supervision::check_health(time_point now) {
 
 void supervision::begin_roll(time_point now) {
   roll_began_ = now;
+  has_other_hosts_ = std::ranges::any_of(
+      nodes_, [this](const node& child) { return child.members > nodes_.size(); });
   // A trial runs the new program beside the only node. No other member has to reach that process,
   // so it needs no port that a firewall passes.
   const bool is_trial = settings_.may_run_beside && has_only_node_up() && nodes_[0].members <= 1;
@@ -542,6 +544,8 @@ void supervision::continue_roll(time_point now) {
     if (!std::exchange(next.is_replaced, true)) {
       if (next.runs()) {
         terminate(next, now);
+        output_.releases_port =
+            has_other_hosts_ && !std::ranges::contains(nodes_, phase::up, &node::state);
       } else {
         start(next, now);
       }

@@ -26,6 +26,10 @@
 // never costs the last of several nodes. An only node stays if its replacement has failed. If that
 // node is the whole cluster and has no spare port, the program is first tried beside it.
 //
+// Connections wait in the clients' port while no node accepts. So the supervisor lets go of the
+// port when all nodes stop, and when a roll stops the only running node while other hosts serve.
+// The port then closes when the last node stops accepting, and a balancer turns to another host.
+//
 // A roll that is requested during a roll follows it, because the program may have changed again.
 // Node i of N has the process numbers i and N + i, which alternate.
 //
@@ -106,6 +110,7 @@ struct line {
 struct command_list {
   std::vector<command> commands;
   std::vector<line> log_lines;
+  bool releases_port = false;    // If true, only the nodes hold the port until the next `start`.
   std::optional<int> exit_code;  // Has a value once no process is left and none will be started.
   time_point wake = time_point::max();
 };
@@ -230,8 +235,9 @@ class supervision {
   bool has_lost_copies_ = false;  // True if a node has lost last copies in the stop of all nodes.
   std::optional<std::size_t> rolling_index_;  // The current node of a roll in place.
   bool checks_program_ = false;
-  bool checks_health_ = false;  // True while a requested roll waits for the nodes' heartbeats.
-  bool roll_again_ = false;     // True if another roll was requested during the present roll.
+  bool checks_health_ = false;    // True while a requested roll waits for the nodes' heartbeats.
+  bool roll_again_ = false;       // True if another roll was requested during the present roll.
+  bool has_other_hosts_ = false;  // True if a node saw further members when the roll began.
   time_point roll_began_{};
   time_point roll_until_{};  // The deadline of the roll's present step.
   time_point last_tick_{};

@@ -20,6 +20,7 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <system_error>
+#include <thread>
 #include <unistd.h>
 #include <utility>
 
@@ -87,14 +88,14 @@ std::optional<std::string> check_program(const launch_options& options, const no
   return check.problem(wait_status);
 }
 
-supervisor::supervisor(const launch_options& options, const node_ports& ports, unique_fd listener,
+supervisor::supervisor(const launch_options& options, const node_ports& ports, client_port port,
                        std::string url, const std::string& folder,
                        std::optional<made_secret> secret)
     : core_(settings_of(options)),
       program_(options.program),
       is_gossamer_(options.is_gossamer),
       check_timeout_(milliseconds(options.start_time)),
-      listener_(std::move(listener)),
+      port_(std::move(port)),
       url_(std::move(url)),
       has_seeds_(!options.join.empty()),
       has_join_time_(options.has_join_time),
@@ -162,6 +163,7 @@ void supervisor::execute(const command_list& decisions) {
   }
   wake_ = decisions.wake;
   if (decisions.exit_code) exit_code_ = decisions.exit_code;
+  if (decisions.releases_port && port_.reopen) port_.listener = unique_fd();
   for (const command& order : decisions.commands) {
     const pid_t pid = processes_[order.process].pid;
     if (order.action == command::kind::start) {
@@ -190,10 +192,30 @@ void supervisor::execute(const command_list& decisions) {
 // -- processes ------------------------------------------------------------------------------------
 
 void supervisor::start(std::size_t number) {
-  if (start_process(number)) return;
-  screen_.print(log_level::error, fmt::format("cannot start a process: {}", std::strerror(errno)));
+  if (hold_port()) {
+    if (start_process(number)) return;
+    screen_.print(log_level::error,
+                  fmt::format("cannot start a process: {}", std::strerror(errno)));
+  }
   execute(core_.on_exit(number, {exit_status::cannot_run, 0},
                         clock::now()));  // The start is tried again later.
+}
+
+// Processes that the last node has left behind hold the port until the signal of `reap` ends them.
+bool supervisor::hold_port() {
+  const time_point until = clock::now() + seconds(1);
+  while (!port_.listener) {
+    try {
+      port_.listener = port_.reopen();
+    } catch (const std::runtime_error& error) {
+      if (clock::now() >= until) {
+        screen_.print(log_level::error, error.what());
+        return false;
+      }
+      std::this_thread::sleep_for(milliseconds(10));
+    }
+  }
+  return true;
 }
 
 void supervisor::start_check() {
@@ -245,8 +267,8 @@ void supervisor::exec_node(const process& child, int output, pid_t parent) const
     give_up("a node");
   }
   // dup2 does not clear FD_CLOEXEC if both descriptors are equal.
-  const bool is_in_place = listener_.get() == passed_fd;
-  if ((is_in_place ? ::fcntl(passed_fd, F_SETFD, 0) : ::dup2(listener_.get(), passed_fd)) < 0) {
+  const int listener = port_.listener.get();
+  if ((listener == passed_fd ? ::fcntl(passed_fd, F_SETFD, 0) : ::dup2(listener, passed_fd)) < 0) {
     give_up("a node");
   }
   child.notices.pass_on();

@@ -17,6 +17,7 @@
 #include "runtime/base/unique_fd.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -28,11 +29,19 @@ namespace gossamer::supervisor {
                                                        const node_ports& ports,
                                                        const std::string& folder);
 
+/// The clients' port.
+struct client_port {
+  unique_fd listener;
+  /// Opens the port again, or throws std::runtime_error. It is empty if systemd has passed the
+  /// socket, which then stays open.
+  std::function<unique_fd()> reopen;
+};
+
 class supervisor {
  public:
   /// `folder` is private to this user. `url` is what clients connect to. `secret` is empty if the
   /// operator has given one.
-  supervisor(const launch_options& options, const node_ports& ports, unique_fd listener,
+  supervisor(const launch_options& options, const node_ports& ports, client_port port,
              std::string url, const std::string& folder, std::optional<made_secret> secret);
 
   /// Returns the exit code when all nodes have ended: after SIGTERM or SIGINT, or a failure.
@@ -55,6 +64,8 @@ class supervisor {
   void execute(const command_list& decisions);
   void start(std::size_t number);
   void start_check();
+  /// Opens the port if it was released. Returns false, and prints the cause, if that fails.
+  [[nodiscard]] bool hold_port();
   /// Forks a node's process. Returns false if the fork or its pipe fails; errno then says why.
   [[nodiscard]] bool start_process(std::size_t number);
   [[noreturn]] void exec_node(const process& child, int output, pid_t parent) const;
@@ -73,7 +84,7 @@ class supervisor {
   const bool is_gossamer_;
   const duration check_timeout_;
   std::optional<program_check> check_;
-  unique_fd listener_;
+  client_port port_;
   const std::string url_;
   const bool has_seeds_;
   const bool has_join_time_;

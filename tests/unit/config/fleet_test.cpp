@@ -35,6 +35,7 @@ class fleet_of_three : public testing::Test {
     }
     for (const line& one : what.log_lines) said += one.text + "\n";
     wake = what.wake;
+    has_released_port |= what.releases_port;
     if (what.exit_code) exit_code = what.exit_code;
   }
   void begin() {
@@ -72,6 +73,7 @@ class fleet_of_three : public testing::Test {
   std::string said;
   std::optional<int> exit_code;
   std::size_t silent = 99;
+  bool has_released_port = false;
 };
 using Fleet = fleet_of_three;
 
@@ -245,6 +247,29 @@ TEST_F(Fleet, ReplacesOneNodeAfterTheOther) {
   }
   EXPECT_FALSE(core.is_rolling());
   EXPECT_THAT(said, HasSubstr("all nodes were replaced in 3 s"));
+}
+
+TEST_F(Fleet, KeepsThePortUntilAllNodesStop) {
+  begin();
+  for (std::size_t i = 0; i < 3; ++i) see(i, 9);
+  take(core.roll(now));
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a"));
+  EXPECT_FALSE(has_released_port);
+  take(core.stop(now));
+  EXPECT_TRUE(has_released_port);
+}
+
+TEST(OnlyNode, ReleasesThePortInARollOnlyIfAnotherHostServes) {
+  for (const int members : {1, 2}) {
+    supervision core({.names = {"a"}, .may_run_beside = false});
+    const time_point now{std::chrono::hours(1)};
+    (void)core.begin(now);
+    (void)core.on_notice(0, "READY=1\nX_GOSSAMER=0 0 " + std::to_string(members), now);
+    const command_list decisions = core.roll(now);
+    ASSERT_EQ(decisions.commands.size(), 1U);
+    EXPECT_EQ(decisions.commands.front().action, kind::terminate);
+    EXPECT_EQ(decisions.releases_port, members == 2);
+  }
 }
 
 TEST_F(Fleet, ReplacesAllNodesAgainIfAskedMeanwhile) {
