@@ -211,7 +211,8 @@ void control_socket::add_routes(node::socket_network& network, const view_source
         hosts.names_by_id.emplace(members.back().id, host);
     }
     const drains_by_id drains = draining_workers::of_process().get();
-    if (request.query("json")) return response.json(members_json(members, drains, hosts) + "\n");
+    if (request.query("json"))
+      return response.json(members_json(members, drains, hosts, view->members_min) + "\n");
     response.send(members_table(members, std::chrono::system_clock::now(), drains, hosts));
   });
   routes_.get("/keys", [&network](const auto&, auto& response) {

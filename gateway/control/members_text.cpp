@@ -113,7 +113,7 @@ member public_member(const node::member_view& view) {
 }
 
 std::string members_json(std::span<const member> members, const drains_by_id& drains,
-                         const member_hosts& hosts) {
+                         const member_hosts& hosts, std::size_t members_min) {
   if (members.empty()) return R"({"self":null,"members":[]})";
   std::string list;
   for (const member& peer : members)
@@ -122,8 +122,9 @@ std::string members_json(std::span<const member> members, const drains_by_id& dr
   const std::string hosts_field =
       fmt::format(R"(,"hosts":{{"voters":{},"missing":{},"side":"{}"}})",
                   json_of(votes.list.voters), json_of(hosts.report.missing), side_name(votes.side));
-  return fmt::format(R"({{"self":{},"members":[{}]{}}})", json_of(members.front(), drains, hosts),
-                     list, votes.has_votes ? hosts_field : "");
+  return fmt::format(R"({{"self":{},"members":[{}],"members_min":{}{}}})",
+                     json_of(members.front(), drains, hosts), list, members_min,
+                     votes.has_votes ? hosts_field : "");
 }
 
 std::string members_table(std::span<const member> members,

@@ -34,11 +34,12 @@ struct member_hosts {
 /// Converts the node's internal view of a member to the public type.
 [[nodiscard]] member public_member(const node::member_view& view);
 
-/// Returns `{"self":{...},"members":[{"name":"a","state":"up",...}],"hosts":{...}}`. The first
-/// member must be this node. Without votes, `hosts` is missing.
+/// Returns
+/// `{"self":{...},"members":[{"name":"a","state":"up",...}],"members_min":1,"hosts":{...}}`. The
+/// first member must be this node. Without votes, `hosts` is missing.
 [[nodiscard]] std::string members_json(std::span<const member> members,
                                        const drains_by_id& drains = {},
-                                       const member_hosts& hosts = {});
+                                       const member_hosts& hosts = {}, std::size_t members_min = 1);
 
 /// Returns a line of headings, and then one line for each member. While a worker drains, the table
 /// also has the columns KEYS and CLIENTS. With `votes_lines`, it has those and the column HOST.
