@@ -126,6 +126,10 @@ void client_core::on_pong() {
   notify_recovery(&recovery::ponged);
 }
 
+void client_core::on_stop() {
+  notify_recovery(&recovery::stopping);
+}
+
 void client_core::notify_recovery(void (recovery::*notify)(const socket_core&)) {
   if (server().recovering == nullptr) return;
   const auto notify_for = [&](const entry& nsp_entry) {
@@ -396,7 +400,7 @@ void client_core::handle_connect(std::string_view name, args auth) {
   if (server().recovering != nullptr && session_.revision() != 3) {
     const auto [pid, offset] = ticket_of(join->auth.items());
     join->offset = offset;
-    if (pid) join->ticket = {*pid, offset};
+    if (pid && server().recovering->may_know(offset)) join->ticket = {*pid, offset};
   }
   join->state.emplace(join->entered_nsp != nullptr, join->parents.size(), join->ticket.has_value());
   if (join->state->is_refused()) return send_refusal(name, {"Invalid namespace", {}});

@@ -47,6 +47,7 @@ class client_core final : public gossamer::client, public socket_owner, public h
   [[nodiscard]] std::size_t room_bytes() const override;
   void on_ping() override;
   void on_pong() override;
+  void on_stop() override;
 
   void disconnect(socket_core& socket, bool close) override;
   void replace() override;

@@ -13,6 +13,9 @@ class heartbeat_listener {
   virtual void on_ping() = 0;
   /// Reports that the peer has answered all pings, so it has read all that preceded the last ping.
   virtual void on_pong() = 0;
+  /// Reports that the session ends in this turn, because its node or the node with its connection
+  /// stops. What is sent now is the last that the peer gets.
+  virtual void on_stop() {}
 
  protected:
   ~heartbeat_listener() = default;

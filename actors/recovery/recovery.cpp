@@ -13,12 +13,16 @@
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <fmt/format.h>
 #include <unordered_set>
 #include <utility>
 
 namespace gossamer::detail {
 namespace {
+
+// The offset of a marker has this bit as its highest. The offsets of stored events are lower.
+constexpr recovery_offset marker_bit = recovery_offset{1} << 62U;
 
 // Returns a generator with the seed of the lanes, which only tests set, or else with a random seed.
 seeded_random random_for(const lane_group& lanes) {
@@ -247,7 +251,9 @@ recovery::recorder::~recorder() {
 void recovery::recorder::store() {
   const auto make = [this] {
     const auto offset = part_.events.next_offset();
-    return std::make_shared<const stored_event>(offset, stamp_, with_offset(nsp_, frames_, offset));
+    return std::make_shared<const stored_event>(
+        offset, stamp_,
+        part_.owner.is_for_stops_only ? frames_ : with_offset(nsp_, frames_, offset));
   };
   if (job_ != nullptr) job_->stored_once([&] { job_->stored = make(); });
   event_ptr event = job_ != nullptr ? job_->stored : make();
@@ -263,9 +269,15 @@ bool recovery::recorder::record(recovery_session& session) {
   return true;
 }
 
+bool recovery::recorder::concerns_connected() const {
+  return !part_.owner.is_for_stops_only || part_.with_cursors_count != 0;
+}
+
 bool recovery::recorder::record(const socket_core& socket) {
-  if (stored_ == nullptr) store();
   recovery_session* const session = part_.slot_of(socket).session.get();
+  if (part_.owner.is_for_stops_only)
+    return session == nullptr || !skips(session->cursors, stamp_.origin, stamp_.serial);
+  if (stored_ == nullptr) store();
   return session == nullptr || record(*session);
 }
 
@@ -379,13 +391,28 @@ void recovery::ponged(const socket_core& socket) {
     lane_state.log().ponged(session->tail);
 }
 
+void recovery::stopping(const socket_core& socket) {
+  auto& lane_state = part(socket.home_lane);
+  auto& slot = lane_state.slot_of(socket);
+  if (!is_for_stops_only || slot.session == nullptr) return;
+  const recovery_offset offset = marker_bit | lane_state.events.next_offset();
+  lane_state.log().restart(slot.session->tail, offset);
+  slot.has_marker = true;
+  const auto marker =
+      socketio::encode_packet(socketio::packet_type::event, socket.nsp.address(), std::nullopt,
+                              with_last_argument(R"(["gossamer:moving"])", to_text(offset)));
+  (void)socket.session->send(marker.frames());
+}
+
 bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   auto& lane_state = part(socket.home_lane);
   update_account(socket);
+  const bool may_lack_events = is_for_stops_only && !lane_state.slot_of(socket).has_marker;
   session_ptr session = std::exchange(lane_state.slot_of(socket), {}).session;
   if (session == nullptr) return false;
   lane_state.connected.erase(session->pid);
-  if (!is_recoverable(reason) || session->is_revoked) {
+  if (!session->cursors.empty()) --lane_state.with_cursors_count;
+  if (!is_recoverable(reason) || session->is_revoked || may_lack_events) {
     router_.forget(session->pid, socket.id);
     return false;
   }
@@ -500,6 +527,10 @@ void recovery::join(lane_index current_lane, const selection_job& job,
 
 // -- returning clients ----------------------------------------------------------------------------
 
+bool recovery::may_know(recovery_offset offset) const {
+  return !is_for_stops_only || std::bit_floor(offset) == marker_bit;
+}
+
 bool recovery::can_resume(lane_index current_lane, const return_ticket& ticket) {
   auto& lane_state = part(current_lane);
   auto* const session = lane_state.away.find(ticket.pid);
@@ -572,6 +603,7 @@ std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
   session->connected_at =
       std::min<time_point>(lane_state.now(), ticket.presented_at + 2 * clock_error);
   GOSSAMER_CHECK(lane_state.slot_of(socket).session == nullptr);
+  if (!session->cursors.empty()) ++lane_state.with_cursors_count;
   lane_state.slot_of(socket) = {ticket.pid, std::move(session)};
   lane_state.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);

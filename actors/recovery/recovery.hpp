@@ -21,6 +21,10 @@
 // the other nodes under the router's shared lock, and this node sends its own barrier under the
 // exclusive lock. So both nodes agree on which events came before the barrier.
 //
+// With `is_for_stops_only`, events have no offsets, and none is stored for a connected client. A
+// session goes away only after a *marker*, an event with an offset that precedes the close at a
+// stop. A client that presents this offset has read all earlier events.
+//
 // Runs on: the lane that is named, unless said otherwise.
 // Owns: the sessions that are away.
 // Limits: connection_state_recovery_options, and the timeouts of a claim. Beyond them, a client
@@ -95,6 +99,10 @@ class recovery {
   /// True if the parser cannot write an offset into every event. A client does not recover if it
   /// may have received such an event last. Set it before clients come.
   bool has_events_without_offsets = false;
+  /// If true, only the clients that a stop closes recover. Set it before clients come.
+  bool is_for_stops_only = false;
+  /// Returns false if no session can have this offset, so that nobody needs to search for one.
+  [[nodiscard]] bool may_know(recovery_offset offset) const;
 
   // -- other nodes. Any thread ------------------------------------------------------------------
 
@@ -143,6 +151,8 @@ class recovery {
     recorder& operator=(const recorder&) = delete;
     ~recorder();
 
+    /// Returns false if `record` has nothing to do for the connected sockets of this lane.
+    [[nodiscard]] bool concerns_connected() const;
     /// Records the event for the selected sessions that are away. Call it before `record`, so that
     /// all lanes of the job share one stored event.
     void record_away(const selection_job& job);
@@ -180,6 +190,8 @@ class recovery {
   /// ping.
   void pinged(const socket_core& socket);
   void ponged(const socket_core& socket);
+  /// Reports that a stop closes the socket's connection in this turn, and sends the marker.
+  void stopping(const socket_core& socket);
   /// Reports the end of a socket that is still in its rooms. Returns true if its session is away
   /// from now on; `store_data` must then follow.
   bool leave(const socket_core& socket, disconnect_reason reason);

@@ -152,6 +152,13 @@ void recovery_log::ponged(recovery_tail& tail) const {
   if (!gaps_end_all_) tail.gaps_passed_ = std::max(tail.gaps_passed_, tail.gaps_pinged_);
 }
 
+void recovery_log::restart(recovery_tail& tail, recovery_offset base) {
+  (void)clear(tail);
+  tail.base_ = base;
+  tail.is_from_start_ = false;
+  if (!gaps_end_all_) tail.gaps_passed_ = gaps_;
+}
+
 bool recovery_log::is_usable(recovery_tail& tail) {
   while (!tail.is_broken_ && tail.gaps_passed_ != gaps_) (void)drop_front(tail);
   return !tail.is_broken_;

@@ -167,6 +167,8 @@ class recovery_log {
   /// These report a client's heartbeat. A pong confirms all events that were sent before its ping.
   void pinged(recovery_tail& tail) const;
   void ponged(recovery_tail& tail) const;
+  /// Empties the tail of a connected client, which must present `base` when it returns.
+  void restart(recovery_tail& tail, recovery_offset base);
   /// Notes that the client is away, so that later events count as unsent.
   static void disconnected(recovery_tail& tail) { tail.sent_ = tail.end_; }
   /// Returns false if the absent client of this tail cannot recover, whichever offset it presents.

@@ -102,6 +102,7 @@ struct recovery::lane_part final : timer {
   struct socket_slot {
     session_id pid;       // It is set already while middleware decides about a returning client.
     session_ptr session;  // Null unless the socket is connected.
+    bool has_marker = false;
   };
 
   lane_part(recovery& parent, const recovery_limits& limits, lane_index lane,
@@ -146,6 +147,7 @@ struct recovery::lane_part final : timer {
   std::vector<session_id> revoked;   // The sessions that `discard_due` must still destroy.
   std::vector<socket_slot> sockets;  // The index is the socket's slot.
   boost::unordered_flat_map<session_id, socket_core*, short_id_hash> connected;
+  std::size_t with_cursors_count = 0;  // The connected sessions that have cursors.
   std::atomic<std::uint64_t> gap_count{0};
   std::atomic<std::size_t> away_count{0};     // The size of `away`, for other threads.
   std::atomic<bool> will_close_ended{false};  // A call of `close_ended` is in the queue.

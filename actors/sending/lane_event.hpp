@@ -30,9 +30,9 @@ class lane_event {
   lane_event(const lane_event&) = delete;
   lane_event& operator=(const lane_event&) = delete;
 
-  /// Returns true if the event is stored for recovery. Sockets that are closing then get the event
-  /// too, when their client comes back.
-  [[nodiscard]] bool is_stored() const { return recorder_.has_value(); }
+  /// Returns true if the event is recorded for connected sockets. Sockets that are closing then get
+  /// the event too, when their client comes back.
+  [[nodiscard]] bool is_stored() const { return recorder_ && recorder_->concerns_connected(); }
   /// Stores the event for the receivers of a broadcast that are away.
   void store_away(const selection_job& job) {
     if (recorder_) recorder_->record_away(job);
@@ -44,7 +44,7 @@ class lane_event {
   /// Stores the event for the session of this socket. Returns false if the socket must not get the
   /// event, because its session had it on another node.
   [[nodiscard]] bool record(const socket_core& socket) {
-    return !recorder_ || recorder_->record(socket);
+    return !is_stored() || recorder_->record(socket);
   }
   /// Returns the frames as they were emitted, without an offset.
   [[nodiscard]] const socketio::frame_set& original() const { return frames_; }

@@ -60,7 +60,7 @@ std::string_view entrance_in(std::string_view parameters) {
 
 std::optional<session_request> request_with(std::string_view parameters) {
   constexpr std::array<unsigned char, count> largest{
-      static_cast<unsigned char>(session_request::kind::passed_on),
+      static_cast<unsigned char>(session_request::kind::release),
       1,
       static_cast<unsigned char>(engineio::http_method::other),
       1,

@@ -90,6 +90,14 @@ forwarded_requests::ended forwarded_requests::abort_polls() {
   return abort_if([](const sent_request& request) { return request.is_poll; });
 }
 
+forwarded_requests::ended forwarded_requests::waiting_polls() const {
+  ended polls;
+  for (const auto& [stream, request] : sent_) {
+    if (request.is_poll && request.owner) polls.emplace_back(stream, request);
+  }
+  return polls;
+}
+
 std::optional<forwarded_requests::sent_request> forwarded_requests::take_answered(
     std::uint64_t stream, const node_id& sender) {
   const auto entry = sent_.find(stream);

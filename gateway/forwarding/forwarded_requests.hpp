@@ -99,6 +99,8 @@ class forwarded_requests {
   /// Ends the sent requests that have waited for too long.
   [[nodiscard]] ended abort_overdue(time_point now);
   [[nodiscard]] ended abort_polls();
+  /// Returns copies of the sent polls whose session's node is known.
+  [[nodiscard]] ended waiting_polls() const;
   [[nodiscard]] bool has_no_sent() const { return sent_.empty(); }
 
   /// Records that a request, or its body, has arrived. Returns the request's number on this node.

@@ -145,7 +145,10 @@ bool relayed_websockets::receive(const node_id& sender, const cluster::forward_c
   return post(
       sender, message, 0,
       [at_once = message.at_once](channel_to_other_node& channel) { channel.front->end(at_once); },
-      [](channel_to_front_node& channel) { channel.websocket->closed(); });
+      [at_once = message.at_once](channel_to_front_node& channel) {
+        if (at_once) return channel.websocket->closed();
+        channel.websocket->front_stops();
+      });
 }
 
 void relayed_websockets::receive(const node_id& sender, const cluster::forward_frames& message) {
@@ -191,7 +194,10 @@ std::shared_ptr<frames_for_node> relayed_websockets::frames_for(const node_id& f
 void relayed_websockets::close_connections(std::size_t count) {
   for (const auto& channel : fronts_.live_channels(count)) {
     post_to_front(channel->home, channel, 0, [](channel_to_other_node& live_channel) {
-      live_channel.front->end(/*at_once=*/false);
+      if (!live_channel.front->begin_end()) return;
+      live_channel.port->send_to(live_channel.peer,
+                                 cluster::forward_close{live_channel.stream, live_channel.engine,
+                                                        /*to_session=*/true, /*at_once=*/false});
     });
   }
 }

@@ -194,7 +194,7 @@ class relayed_websockets {
   [[nodiscard]] std::size_t connections() { return fronts_.count(); }
   /// The number of relays whose session end is on this node, even if the session has closed.
   [[nodiscard]] std::size_t websocket_count() { return websockets_.count(); }
-  /// Closes `count` of the connections whose sessions are on other nodes.
+  /// Closes `count` of the connections whose sessions are on other nodes, after their last frames.
   void close_connections(std::size_t count);
   /// Ends all relays with `peer_id`, as if the connections had broken. Runs on: the service lane.
   void lose(const node_id& peer_id);

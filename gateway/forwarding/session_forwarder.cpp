@@ -66,6 +66,18 @@ void session_forwarder::close() {
   }
 }
 
+bool session_forwarder::release_polls() {
+  bool has_polls = false;
+  for (shard& each_shard : shards_) {
+    const std::lock_guard lock(each_shard.mutex);
+    for (const auto& [stream, poll] : each_shard.requests.waiting_polls()) {
+      port_->send_to(*poll.owner, message_about(stream, poll, kind::release));
+      has_polls = true;
+    }
+  }
+  return has_polls;
+}
+
 void session_forwarder::end_clients() {
   relays_.close_connections(std::numeric_limits<std::size_t>::max());
   for (shard& each_shard : shards_) {
@@ -582,6 +594,7 @@ void session_forwarder::serve(const node_id& sender, cluster::forward_request&& 
       !entrance.empty() && entrance != entrance_)
     message.session = {};  // No session has this id.
   request->parameters.sid = message.session;
+  if (request->type == kind::release) return post_to_session(message.engine, std::move(*request));
   if (request->parameters.upgrade()) return serve_websocket(sender, message, *request);
   std::optional<std::string> body;
   {

@@ -13,6 +13,8 @@
 // Exit codes: 0 after SIGTERM or SIGINT, 1 if the server cannot start or a command cannot write its
 // output, 2 if the configuration is wrong, 3 if the stop has lost the last copy of some state, and
 // 70 as the option cluster_exit_when_unwell says.
+#include "actors/recovery/recovery.hpp"
+#include "actors/table/server_core.hpp"
 #include "gateway/cluster/terms.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
@@ -228,13 +230,14 @@ config::node_start start_of(const cli::command_line& line, const gossamer::optio
 }
 
 gossamer::backend::server_facts backend_facts(
-    const gossamer::options& options, const std::string& state_folder,
+    const config::settings& settings, const gossamer::options& options,
+    const std::string& state_folder,
     const std::shared_ptr<const gossamer::detail::cluster_side>& cluster) {
   return {.body_bytes_max = options.max_http_buffer_size,
           .log = options.log,
           .state_folder = state_folder,
           .allows_eio3 = options.allow_eio3,
-          .has_recovery = options.connection_state_recovery.has_value(),
+          .has_recovery = settings.connection_state_recovery,
           .has_default_parser = options.parser == nullptr,
           .has_store = options.store != nullptr,
           .is_fenced = [cluster] { return cluster->is_fenced(); },
@@ -276,6 +279,13 @@ gossamer::backend::settings fitted(gossamer::backend::settings backend) {
   return backend;
 }
 
+// Full recovery is no default, because its offsets break the handlers of other clients than
+// JavaScript's. Without a cluster, no node could take the sessions of a node that stops.
+bool recovers_only_stops(const config::settings& settings) {
+  return settings.app == "backend" && !settings.connection_state_recovery &&
+         !settings.server.cluster.listen.empty();
+}
+
 int serve(const cli::command_line& line, const gossamer::logger& log,
           const gossamer::stop_signals& signals) {
   const auto& effective = line.config;
@@ -291,7 +301,10 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
   gossamer::detail::take_over(options.notify, passed_fd);
   const auto addresses = client_addresses(settings, passed_fd);
   if (settings.app == "chat") guard_chat(options, settings, addresses);
+  const bool recovers_stops = recovers_only_stops(settings);
+  if (recovers_stops) options.connection_state_recovery = settings.server.connection_state_recovery;
   gossamer::detail::program_server io(options);
+  if (recovers_stops) io.sockets().ref().core->server().recovering->is_for_stops_only = true;
   if (!passed_fd) io.inside().cluster->let_counts_wait();  // Only a shared port needs them soon.
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
@@ -301,7 +314,8 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
     const std::string folder = config::open_state_folder(settings, start, log);
     mark_keeper = config::keep_marks(settings, start, folder);
     const auto cluster = io.inside().cluster->shared_from_this();
-    backend.emplace(io, fitted(settings.backend), backend_facts(options, folder, cluster));
+    backend.emplace(io, fitted(settings.backend),
+                    backend_facts(settings, options, folder, cluster));
     cluster->fence(backend->client_closer());
     if (!options.cluster.spare_listen.empty()) wait_for_keys(io, *backend);
   } else {

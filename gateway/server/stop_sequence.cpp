@@ -112,7 +112,7 @@ void server::parts::stop_sequence::close_sessions() {
     engine->close(timeout_ / 2, [done] { done->set_value(); });
   }
   for (const auto& future : closed) (void)parts_.runtime->lanes().await(future, until);
-  if (parts_.forwarder != nullptr) parts_.forwarder->end_clients();
+  if (parts_.forwarder != nullptr) end_forwarded_clients();
   const auto time_left = std::chrono::duration_cast<milliseconds>(until - clock::now());
   close_and_wait(parts_.runtime->lanes(), *parts_.http_server, std::max(time_left, milliseconds(1)),
                  until + milliseconds(500));
@@ -121,6 +121,16 @@ void server::parts::stop_sequence::close_sessions() {
   while (parts_.forwarder != nullptr && !parts_.forwarder->is_idle() && clock::now() < until) {
     parts_.runtime->lanes().wait_until(clock::now() + milliseconds(5));
   }
+}
+
+// A polling client whose session is elsewhere goes on through another node, if its poll is
+// answered.
+void server::parts::stop_sequence::end_forwarded_clients() {
+  constexpr milliseconds step{50};
+  parts_.http_server->close_after_answers();
+  for (int attempt = 0; attempt < 10 && parts_.forwarder->release_polls(); ++attempt)
+    parts_.runtime->lanes().wait_until(clock::now() + step);
+  parts_.forwarder->end_clients();
 }
 
 // Gives the readers' extra time to clients at other nodes, while those nodes report progress.

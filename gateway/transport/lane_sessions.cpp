@@ -70,6 +70,10 @@ void lane_sessions::handle(session_request&& request) {
   if (request.type == session_request::kind::find) {
     return answer(request.key, empty_answer(session == nullptr ? 404 : 200));
   }
+  if (request.type == session_request::kind::release) {
+    if (session != nullptr) session->release_poll();
+    return;
+  }
   if (session != nullptr && session->defers(request)) return;
   if (session != nullptr && concerns_last_poll(*session, request)) return;
   if (request.type == session_request::kind::passed_on) return;
@@ -130,6 +134,7 @@ void lane_sessions::handle_known(session_driver& session, session_request&& requ
     case kind::post_body:
     case kind::aborted:
     case kind::passed_on:
+    case kind::release:
     case kind::find: return;
   }
 }

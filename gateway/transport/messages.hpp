@@ -43,6 +43,7 @@ struct session_request {
     aborted = 5,
     find = 6,       // Another node asks whether the session is here. The answer is 200 or 404.
     passed_on = 7,  // Another process has written the answer of this poll to its client.
+    release = 8,    // The node with the session's waiting poll stops.
   };
   kind type = kind::poll;
   bool octet_stream = false;

@@ -145,6 +145,14 @@ void relay_front::end(bool at_once) {
   }
 }
 
+bool relay_front::begin_end() {
+  if (std::exchange(has_reported_close_, true)) return false;
+  connection_.pause_reading();
+  ends_at_ = connection_.home().now() + last_frames_timeout;
+  wake_by(ends_at_);
+  return true;
+}
+
 void relay_front::charge_to(account_id account) {
   connection_.charge_to(account);
 }
@@ -287,6 +295,12 @@ void relayed_websocket::closed() {
   lost();
   const auto destroy = std::move(front_->destroy_websocket);
   destroy();
+}
+
+// With held data, the session does not end in this turn.
+void relayed_websocket::front_stops() {
+  if (!ended_ && held_data_.empty()) announce_stop();
+  closed();
 }
 
 // Calls `closed` later, because that destroys this WebSocket, which the session may be using now.

@@ -142,6 +142,9 @@ class relay_front final : public http::protocol {
   [[nodiscard]] std::size_t queued_bytes() const;
   void send(const std::vector<shared_frame>& frames);
   void end(bool at_once);
+  /// Reads no more, and waits briefly for the session's last frames and its end. Returns true if
+  /// the caller must tell the session, which has not been told of a close before.
+  [[nodiscard]] bool begin_end();
   void charge_to(account_id account);
 
  private:
@@ -199,6 +202,8 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
   /// The client sends nothing more. The session still gets what the client has sent, and then this
   /// object is destroyed, perhaps in this call.
   void closed();
+  /// Works like `closed`, but the front's node stops, and the client still gets a last message.
+  void front_stops();
 
  private:
   void hold_back(std::span<char> rest) override;

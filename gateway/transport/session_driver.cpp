@@ -315,6 +315,10 @@ void session_driver::websocket_drained() {
   rearm();
 }
 
+void session_driver::websocket_stops() {
+  if (on_websocket()) announce_stop();
+}
+
 void session_driver::websocket_heard() {
   if (on_websocket()) session_.bytes_arrived(home().now());
 }
@@ -418,13 +422,19 @@ void session_driver::close_websocket() {
 
 // ---- the end ----
 
+void session_driver::announce_stop() {
+  if (auto* const listener = dynamic_cast<detail::heartbeat_listener*>(client_.get()))
+    listener->on_stop();
+}
+
 void session_driver::close(disconnect_reason reason) {
   if (!session_.open()) return;
   close_as_ = reason;
+  const bool is_shutdown = reason == disconnect_reason::server_shutting_down;
+  if (is_shutdown) announce_stop();
   // Queued messages get an answer without the close packet: clients act on a close packet before
   // they act on messages of the same payload.
   if (outbox_ != nullptr && !on_websocket()) execute(session_.outbox_filled(), {});
-  const bool is_shutdown = reason == disconnect_reason::server_shutting_down;
   execute(session_.close(is_shutdown ? close_cause::shutting_down : close_cause::application,
                          home().now()),
           {});
@@ -572,6 +582,10 @@ void session_driver::end_post(unread_post& post) {
   owner_.answer(post.key, post_answer(), account_);
   rearm();
   for (auto& request : post.later_requests) owner_.handle(std::move(request));
+}
+
+void session_driver::release_poll() {
+  if (poll_waiting()) put(shared_frame::make(frame_kind::text, {"6"}));
 }
 
 void session_driver::request_aborted(const request_key& key) {

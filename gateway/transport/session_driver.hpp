@@ -82,6 +82,8 @@ class session_driver final : public websocket_session, private timer, private fl
   [[nodiscard]] bool post_begins(const request_key& key, bool octet_stream);
   void post_body(const request_key& key, std::string body, bool octet_stream);
   void request_aborted(const request_key& key);
+  /// Answers a waiting poll without a message, so that the client polls again.
+  void release_poll();
   /// True if the request must wait because a POST is only partly delivered. The driver then takes
   /// it, and handles it after the POST.
   [[nodiscard]] bool defers(session_request& request);
@@ -110,6 +112,7 @@ class session_driver final : public websocket_session, private timer, private fl
   void websocket_heard() override;
   void websocket_oversize() override;
   void websocket_drained() override;
+  void websocket_stops() override;
   void websocket_lost(websocket_stream& stream, engineio::close_cause cause) override;
   void websocket_destroyed(websocket_stream& stream) override;
   [[nodiscard]] bool takes_rest() const override { return on_websocket() && !is_over_rate(); }
@@ -136,6 +139,7 @@ class session_driver final : public websocket_session, private timer, private fl
   void drained();
   void adopt_probe();
   void close_websocket();
+  void announce_stop();
   void finish();
   void end_client();
   [[nodiscard]] time_point stalled_at() const;

@@ -42,6 +42,8 @@ class websocket_session : public engine_session {
   virtual void websocket_oversize() = 0;
   /// The kernel has taken everything queued.
   virtual void websocket_drained() = 0;
+  /// The node with the connection stops. `websocket_lost` follows in this turn.
+  virtual void websocket_stops() = 0;
   virtual void websocket_lost(websocket_stream& stream, engineio::close_cause cause) = 0;
   virtual void websocket_destroyed(websocket_stream& stream) = 0;
   /// True if the session still wants the unread bytes of a client that has reset its connection.
@@ -94,6 +96,9 @@ class websocket_stream {
   void consume(std::span<char> data);
   void lost();     // A subclass calls this when the connection is gone.
   void drained();  // A subclass calls this when the kernel has taken everything queued.
+  void announce_stop() {
+    if (session_ != nullptr) session_->websocket_stops();
+  }
   [[nodiscard]] bool session_takes_rest() const {
     return session_ != nullptr && session_->takes_rest();
   }

@@ -13,7 +13,7 @@ endfunction()
 backend_suites(NAMES admission api history hooks issuers module notices pending_hooks presence recovery trace whispers
   OPTIONS LABEL conformance TIER default COST 10)
 backend_suites(NAMES admission_cases bursts client_limits logs module_pages tokens OPTIONS LABEL conformance TIER extended COST 10)
-backend_suites(NAMES access clocks drain fairness full_node python_guide revocation room_revocation scale
+backend_suites(NAMES access clocks deploys drain fairness full_node python_guide revocation room_revocation scale
   OPTIONS TIER extended PROCESSORS 2 COST 50)
 set_tests_properties(clients_backend_presence PROPERTIES PROCESSORS 2)
 gossamer_long(backend_revocation PART clients COMMAND ${node_test} revocation.test.mjs ENVIRONMENT ${program} ALL_ROLLS=1)
