@@ -269,6 +269,7 @@ do_up() {
     arguments=("${arguments[@]:2}") detail=', with the cluster_secret of its configuration'
     start || exit 1
   fi
+  note_migration
   tell note "up, pid $(pid_of)$detail"
 }
 
@@ -298,6 +299,7 @@ do_roll() {
 
 do_down() {
   local offset leave_time began=$SECONDS
+  rm -f "$state/start"  # The host stays down after a reboot.
   pid=$(pid_of) || { tell note "was down already" && exit 0; }
   follow_log
   offset=$(log_size)
@@ -316,6 +318,9 @@ do_down() {
 }
 
 main() {
+  local lacks
+  lacks=$(lacking_needs flock setsid tar timeout)
+  [[ -z $lacks ]] || { tell problem "it lacks $lacks" && tell exit 1 && return 1; }
   trap : HUP PIPE
   while kill -0 $$ && echo; do sleep 2 > /dev/null; done 2> /dev/null < /dev/null &
   heartbeat=$!

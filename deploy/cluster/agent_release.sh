@@ -41,18 +41,21 @@ link_libraries() {
   done
 }
 
+# begin_next_release FOLDER: the next release begins as a copy of this one. Its files are hard links, so remove one before you write it.
+begin_next_release() {
+  rm -rf "$release.next"
+  if [[ -d $1 ]]; then cp -al "$1" "$release.next"; else mkdir "$release.next"; fi
+  rm -f "$release.next"/{token,received,offset,pids}
+  echo "$token" > "$release.next/token"
+}
+
 # receive PART SUM NAME: reads the file from the standard input.
 do_receive() {
   local next=$release.next file=$state/upload
   cat > "$file" || refuse "cannot write $file"
   [[ $(sha256sum < "$file") == "$2 "* ]] || refuse "the copy of $3 has another sum"
-  if ! is_ours "$next"; then
-    rm -rf "$next"
-    if [[ -d $release ]]; then cp -al "$release" "$next"; else mkdir "$next"; fi
-    rm -f "$next"/{token,received,offset,pids}
-    echo "$token" > "$next/token"
-  fi
-  rm -rf "${next:?}/$1" "$next/$1.sum"
+  is_ours "$next" || begin_next_release "$release"
+  rm -rf "${next:?}/$1" "$next/$1".{sum,source}
   if [[ $1 == app ]]; then
     chmod 700 "$file" && mv "$file" "$next/app"
   else
@@ -62,8 +65,36 @@ do_receive() {
     [[ -f $next/gossamer/bin/gossamer ]] || refuse "$3 has no bin/gossamer"
   fi
   echo "$2" > "$next/$1.sum"
+  echo "${token##* } $3" > "$next/$1.source"  # The token ends with the time of the call.
   echo "$1" >> "$next/received"
   link_libraries
+}
+
+last_install_in() { cut -d' ' -f1 "$1"/*.source 2> /dev/null | LC_ALL=C sort | tail -n 1 || true; }
+
+# Prepares the previous release as the next one, and tells the sums of the files that it replaces.
+do_take_previous() {
+  local part
+  [[ -d $release.previous && ! $(last_install_in "$release.previous") > $(last_install_in "$release") ]] ||
+    refuse "it has no earlier release: use --install"
+  begin_next_release "$release.previous"
+  : > "$release.next/received"
+  for part in gossamer app; do
+    [[ -e $release/$part.sum && $(< "$release/$part.sum") != "$(cat "$release.next/$part.sum" 2> /dev/null)" ]] || continue
+    [[ -e $release.next/$part.sum ]] || refuse "its earlier release has no $(text_of_part "$part")"
+    echo "$part" >> "$release.next/received"
+    tell dropped "$(< "$release/$part.sum")"
+  done
+}
+
+# Tells `release PART SUM TIME NAME` for each installed part that the supervisor runs.
+tell_release() {
+  local part
+  tell machine "$(uname -m)"
+  for part in gossamer app; do
+    [[ "$supervisor ${arguments[*]}" != *"$release/$part"* ]] ||
+      tell release "$part $(cat "$release/$part.sum") $(cat "$release/$part.source" 2> /dev/null || echo 0 FILE)"
+  done
 }
 
 activate_release() {
@@ -73,6 +104,7 @@ activate_release() {
   rm -rf "$release.previous" "$release.failed"
   [[ ! -d $release ]] || mv "$release" "$release.previous"
   mv "$release.next" "$release"
+  tell installed yes
   tell note "installed the new release"
 }
 
@@ -103,4 +135,5 @@ do_restore() {
   await_nodes || refuse "its nodes do not return; the log is $log"
   [[ $(node_pids) == "$(< "$release.failed/pids")" ]] || replace_nodes || { exit_on_loss "$offset" && exit 1; }
   exit_on_loss "$offset"
+  tell restored yes
 }

@@ -69,6 +69,7 @@ do_survey() {
   tell pid "$pid"
   tell count "$(node_count)"
   tell arguments "${arguments[*]}"
+  tell_release
   uses_stored_secret || tell has_own_secret yes
   for node in $(node_names); do
     if ! members=$(members_of "$node") || [[ -z $members ]]; then continue; fi
@@ -81,6 +82,21 @@ do_survey() {
   lines=$(unready_nodes)
   [[ -z $lines ]] || tell unready "$lines"
   if lines=$(ask_node members 2> /dev/null); then tell table "$lines"; fi
+}
+
+# Tells the names of the host's nodes and of their votes, and what one node knows of the members and the voters.
+do_reach() {
+  local node json key answer=''
+  read_supervisor || return 0
+  for node in $(node_names); do
+    json=$(ask_node members --json --node "$node" 2> /dev/null) || continue
+    tell own_node "$(sed -n 's/^{"self":{"name":"\([^"]*\)".*/\1/p' <<< "$json")"
+    tell own_vote "$(sed -n 's/^{"self":{[^}]*"host":"\([^"]*\)".*/\1/p' <<< "$json")"
+    answer=$json
+  done
+  tell members_min "$(sed -n 's/.*"members_min":\([0-9]*\).*/\1/p' <<< "$answer")"
+  for key in voters missing; do tell "$key" "$(sed -n "s/.*\"$key\":\[\([^]]*\)\].*/\1/p" <<< "$answer" | tr -d '"' | tr , '\n')"; done
+  tell member "$(grep -o '{"name":[^}]*}' <<< "$answer" | sed -n 's/^{"name":"\([^"]*\)".*"state":"up","leaving":false,"link":true.*/\1/p')"
 }
 
 # facts PROGRAM NAME...: tells what a start needs to know, and the address of each name unless that is only a loopback address.

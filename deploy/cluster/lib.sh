@@ -11,11 +11,18 @@ die() {
   exit 1
 }
 
+# shellcheck source=deploy/cluster/needs.sh
+source "$here/needs.sh"
+lacks=$(lacking_needs awk mktemp xargs)
+[[ -z $lacks ]] || die "this machine lacks $lacks"
+
 lost_copies=3  # The program, agent.sh and these scripts exit with this code after a stop that has lost last copies.
 default_program=${GOSSAMER_PROGRAM:-}
 install_files=()
 chosen_hosts=()
 changes_secret=no
+goes_back=no
+is_forced=no
 
 # shellcheck source=deploy/cluster/inventory.sh
 source "$here/inventory.sh"
@@ -40,6 +47,8 @@ options() {
       *:--program) default_program=$2 ;;
       up.sh:--install | roll.sh:--install) install_files+=("$2") ;;
       down.sh:--host) chosen_hosts+=("$2") ;;
+      down.sh:--force) is_forced=yes && shift && continue ;;
+      roll.sh:--back) goes_back=yes && shift && continue ;;
       roll.sh:--new-secret) changes_secret=yes && shift && continue ;;
       *:-h | *:--help) sed -n '2,/^source /{/^# shellcheck/d;s/^# \{0,1\}//p}' "$0"; exit 0 ;;
       *) die "unknown option $1: see $tool --help" ;;

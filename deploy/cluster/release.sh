@@ -56,12 +56,65 @@ copy_files() {
   done
 }
 
-# Prints `no` if a node has migrated the store with one of the files, on any host and in any call of a script.
+# has_migrated SUM: returns 0 if a node has migrated the store with that file, on any host and in any call of a script.
+has_migrated() {
+  local i
+  [[ $(for i in "${!host[@]}"; do field "$i" survey migrated; done) == *"$1"* ]]
+}
+
+# Prints `no` if one of this call's files has migrated the store.
 may_restore() {
-  local i file migrations
-  migrations=$(for i in "${!host[@]}"; do field "$i" survey migrated; done)
+  local file
   for file in "${!sum_of[@]}"; do
-    if [[ $migrations == *"${sum_of[$file]}"* ]]; then echo no && return; fi
+    if has_migrated "${sum_of[$file]}"; then echo no && return; fi
   done
   echo yes
+}
+
+# Prints the numbers of the hosts that run a release of the latest --install, also if another call has brought it to them.
+hosts_of_last_install() {
+  local i
+  for i in "${!host[@]}"; do
+    field "$i" survey release | awk -v host="$i" '{ sums = sums $2; if ($3 "" > time) time = $3 "" } END { print time "-", "-" sums, host }'
+  done | LC_ALL=C sort -k 1,1r -k 3,3n | awk 'NR == 1 { last = $1 } $1 == last { is_last[$2] } $2 in is_last { print $3 }' | sort -n
+}
+
+# prepare_previous HOST-NUMBER...: works like copy_files, with the release that each host had before.
+begin_taking_previous() { begin_call "$1" take_previous; }
+prepare_previous() {
+  local i sum
+  call_each begin_taking_previous "$@"
+  require take_previous "cannot go back" "$@"
+  for i; do
+    for sum in $(field "$i" take_previous dropped); do
+      ! has_migrated "$sum" || fail "the release of ${host[i]} has migrated the store, so it must stay: install a mended one"
+    done
+  done
+}
+
+# release_text HOST-NUMBER: describes what a host runs, by the last survey.
+release_text() {
+  local part sum time name text=''
+  while read -r part sum time name; do
+    text+=" and the ${part/gossamer/archive} $name (SHA-256 ${sum:0:12})"
+  done < <(field "$1" survey release)
+  [[ $text == *' and the archive '* ]] || text=" and its own gossamer$text"
+  echo "runs${text# and}"
+}
+
+# Returns 1, and names the remedy, if hosts with the same architecture run different archives.
+check_archives() {
+  local i machine sum time name newest_machine='' newest_sum newest_name code=0
+  while read -r machine time i sum name; do
+    [[ $machine == "$newest_machine" ]] || newest_machine=$machine newest_sum=$sum newest_name=$name
+    [[ $sum != "$newest_sum" ]] || continue
+    say "${host[i]} has missed the latest archive, whose SHA-256 begins with ${newest_sum:0:12}." \
+      "Run roll.sh${inventory:+ --inventory $inventory} --install $newest_name" >&2
+    code=1
+  done < <(for i in "${!host[@]}"; do
+    field "$i" survey release | while read -r part sum time name; do
+      [[ $part != gossamer ]] || echo "$(field "$i" survey machine) $time $i $sum $name"
+    done
+  done | LC_ALL=C sort -k 1,1 -k 2,2r)
+  return "$code"
 }

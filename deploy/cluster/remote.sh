@@ -13,10 +13,18 @@ outcome='nothing was changed'
 
 # Call it once, after `options`.
 begin() {
-  work=$(mktemp -d)
+  local i
+  work=$(mktemp -d /tmp/gossamer.XXXXXX)  # The path of a socket must be short.
   token="$(id -un)@$(uname -n), whose $tool has pid $$ and began at $(date -u +%FT%TZ)"
   trap 'rm -rf "$work"' EXIT
   trap 'interrupt' INT TERM HUP
+  # All calls to a host share one connection, because firewalls limit logins. The operator may have opened one already.
+  sharing=()
+  for i in "${!host[@]}"; do
+    [[ ${host[i]} != local ]] || continue
+    command -v ssh > /dev/null || die "this machine lacks ssh"
+    ssh -O check "${host[i]}" &> /dev/null < /dev/null || sharing[i]="-o ControlMaster=auto -o ControlPersist=5 -o ControlPath=$work/ssh.$i"
+  done
 }
 
 interrupt() {
@@ -30,7 +38,7 @@ fail() { die "$*; $outcome"; }
 # Prints what the remote shell reads. The arguments and the secret are part of it, because everybody can read a command line.
 # The braces keep a shell from running half of a line.
 script_for() {
-  cat "$here"/agent_survey.sh "$here"/agent_release.sh "$here"/agent.sh
+  cat "$here"/{needs,agent_survey,agent_release,agent_boot,agent}.sh
   printf '{ secret=%q token=%q; main %s; exit; }\n' "$secret" "$token" "$(printf '%q ' "$@")"
   case $1 in
     receive) cat "$4" ;;
@@ -44,9 +52,10 @@ begin_call() {
   shift
   # In a session of its own, a local command finishes even if this script is interrupted. setsid must have no other child.
   shell=(bash -c 'setsid -f -w bash -s; exit')
+  # shellcheck disable=SC2206  # each word of `sharing` is an argument
   [[ ${host[i]} == local ]] ||
     shell=(ssh -o BatchMode=yes -o RequestTTY=no -o RemoteCommand=none -o ClearAllForwardings=yes -o ConnectTimeout=10
-      -o ServerAliveInterval=5 -o ServerAliveCountMax=3 "${host[i]}" 'bash -s')
+      -o ServerAliveInterval=5 -o ServerAliveCountMax=3 ${sharing[i]:-} "${host[i]}" 'bash -s')
   : > "$answer"
   receive_answer "$@" > "$answer" 2> "$answer.errors" &
 }

@@ -81,3 +81,28 @@ report_cluster() {
   say "all listed nodes are ready and linked: $count${further:+. Further members: $further}"
   [[ -z $secret_note ]] || say "$secret_note"
 }
+
+# count_others HOST-NUMBER KEY EXCLUDED: prints how many values of this key in its answer to `reach` are not among the excluded lines.
+count_others() { field "$1" reach "$2" | sort -u | grep -cvxF -e "$3" -e '' || true; }
+
+# require_enough_others HOST-NUMBER...: ends the script if the end of these hosts would take the other members below their minimum or
+# their majority. It asks the nodes of these hosts, which also know the members that the inventory lacks.
+begin_reach() { begin_call "$1" reach; }
+require_enough_others() {
+  local i nodes votes missing members_min before after voter_count remedy='Mend the hosts that status.sh names, or give --force'
+  call_each begin_reach "$@"
+  require reach "cannot be used" "$@"
+  nodes=$(for i; do field "$i" reach own_node; done)
+  votes=$(for i; do field "$i" reach own_vote; done)
+  for i; do
+    members_min=$(field "$i" reach members_min) before=$(count_others "$i" member '') after=$(count_others "$i" member "$nodes")
+    ((after == 0 || after >= members_min || before < members_min)) ||
+      fail "without $(names_of "$@"), the others would reach $after of the $members_min members that cluster_members_min requires. $remedy"
+    # A host that stops gives up its vote only if the reachable voters remain more than half of the rest.
+    missing=$(field "$i" reach missing)
+    before=$(count_others "$i" voters "$missing") after=$(count_others "$i" voters "$missing"$'\n'"$votes")
+    voter_count=$(count_others "$i" voters '')
+    ((after == 0 || after == before || 2 * after > voter_count - (before - after) || 2 * before < voter_count)) ||
+      fail "without $(names_of "$@"), the others would have no majority, because these voters are missing: ${missing//$'\n'/, }. $remedy"
+  done
+}

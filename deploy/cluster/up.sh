@@ -8,8 +8,9 @@
 #                    For hosts without gossamer, the script builds that archive by itself.
 #   --program PATH   runs this program of the hosts, instead of their `gossamer`.
 #
-# Hosts that are up stay as they are. The exit code is 0 if all listed nodes are ready and linked. Otherwise it is 1, and the hosts
-# that this call has started are down again.
+# Hosts that are up stay as they are. With an inventory, the nodes start again after a reboot, where systemd allows that.
+# The exit code is 0 if all listed nodes are ready and linked, and have the same archive. Otherwise it is 1. If they are not ready and
+# linked, the hosts that this call has started are down again.
 # shellcheck source=deploy/cluster/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 options "$@"
@@ -83,6 +84,7 @@ begin_with_flags() {
   begin_call "$1" "$2" "${program[$1]:-$default_program}" ${inventory:+--host=::} "${own_flags[@]}" "${seeds[@]}" -- "${words[@]}"
 }
 begin_check() { begin_with_flags "$1" check_start; }
+begin_starting_at_boot() { begin_call "$1" start_at_boot; }
 begin_start() { begin_with_flags "$1" up; }
 
 report_running_host() {
@@ -144,5 +146,13 @@ if ! await_cluster; then
   undo "the nodes are not one whole cluster"
 fi
 call_each begin_storing_peers "${!host[@]}"
+for i in "${!host[@]}"; do say "${host[i]}: $(release_text "$i")"; done
 report_cluster
-say "these nodes do not survive a reboot of their host. For that, run this again, or use the systemd units: docs/operations.md#systemd"
+if [[ -n $inventory ]]; then
+  outcome='the nodes serve'
+  call_each begin_starting_at_boot "${!host[@]}"
+  require start_at_boot "would not start after a reboot" "${!host[@]}"
+else
+  say "these nodes do not survive a reboot. For that, give an inventory, or use the systemd units: docs/operations.md#systemd"
+fi
+check_archives

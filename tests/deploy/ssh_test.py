@@ -7,6 +7,7 @@ process namespaces.
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -24,11 +25,14 @@ from ssh_hosts import Hosts  # noqa: E402
 
 LONG_NAME = 'web4-' + 'with-a-very-long-name-' * 3 + 'example'
 ADDRESSES = {'web1': '10.99.0.1', 'web2': '10.99.0.2', 'web3': '10.99.0.3', LONG_NAME: '10.99.0.4'}
-CONFIG = f'app = "backend"\nauth_anonymous = true\napi_key = "{API_KEY}"\nconnection_state_recovery = true\nlanes = 1\n'
+DEFAULT_CONFIG = f'app = "backend"\nauth_anonymous = true\napi_key = "{API_KEY}"\nlanes = 1\n'
+CONFIG = DEFAULT_CONFIG + 'connection_state_recovery = true\n'
 SCRIPT_TIME_S = 600
 
 
 class Deployment(unittest.TestCase):
+    script_variables = {'GOSSAMER_INTERNAL_UP_TIME': '0'}
+
     def run(self, result=None):
         if os.getpid() == 1:
             return super().run(result)
@@ -62,7 +66,8 @@ class Deployment(unittest.TestCase):
         return subprocess.Popen(
             [self.scripts / f'{script}.sh', '--inventory', self.folder / 'hosts', *arguments], stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, start_new_session=True,
-            env=environment(HOME=str(self.folder / operator), XDG_CONFIG_HOME='', PATH=f'{self.folder}/bin:/usr/bin:/bin'))
+            env=environment(HOME=str(self.folder / operator), XDG_CONFIG_HOME='', PATH=f'{self.folder}/bin:/usr/bin:/bin',
+                            **self.script_variables))
 
     def finish(self, process, code):
         output = process.communicate(timeout=SCRIPT_TIME_S)[0]
@@ -78,7 +83,7 @@ class Deployment(unittest.TestCase):
         return {name: self.hosts.node_pids(name) for name in names}
 
     def listen(self, kind, names):
-        audience = subprocess.Popen(['node', HERE / 'ssh_audience.mjs', kind, API_KEY, *(ADDRESSES[name] for name in names)],
+        audience = subprocess.Popen(['node', HERE / 'ssh_audience.mjs', kind, API_KEY, *(ADDRESSES.get(name, name) for name in names)],
                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.assertEqual(audience.stdout.readline(), 'ready\n')
         return audience
@@ -89,6 +94,7 @@ class Deployment(unittest.TestCase):
         self.assertEqual((result['missed'], result['problems']), (0, []))
         self.assertGreater(result['confirmed'], 100)
         self.assertGreater(result['recoveries'], 12)
+        return result
 
     def assert_rolls(self, operator, names, *arguments):
         before = self.pids(names)
@@ -137,11 +143,14 @@ class Deployment(unittest.TestCase):
         keys = {'web1': f'address=10.99.0.1 {flags}', 'web2': f'address=web2.test spare-port=7950 {flags}',
                 'web3': f'address=10.99.0.3 nodes=1 {flags}'}
         self.list_hosts(keys)
-        self.assertRegex(self.call('ann', 'up'), r'(?s)made the secret.*ready and linked: 5\n.*do not survive a reboot.*#systemd')
+        self.assertRegex(self.call('ann', 'up'), r'(?s)made the secret.*ready and linked: 5\n.*web3: its nodes do not survive a reboot')
         audience = self.listen('backend', ADDRESSES)
 
         secret = (self.hosts.state('web1') / 'secret').read_text()
-        self.assert_rolls('ben', keys, '--install', self.variant_of_archive('second'))
+        second = self.variant_of_archive('second')
+        login_count = self.hosts.login_count('web1')
+        self.assert_rolls('ben', keys, '--install', second)
+        self.assertEqual(self.hosts.login_count('web1'), login_count + 1)
         self.assertEqual({(self.hosts.state(name) / 'secret').read_text() for name in keys}, {secret})
         self.assertEqual({self.release_of(name) for name in keys}, {'second'})
         self.assertIn('a Socket.IO server', self.release_of('web3', 'release.previous'))
@@ -162,7 +171,7 @@ class Deployment(unittest.TestCase):
         self.assertIn('no host knows an address for web4.test', self.call('ben', 'up', code=1))
         keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 {flags}'
         self.list_hosts(keys)
-        self.assertRegex(self.call('ben', 'up'), r"(?s)using the hosts' secret.*ready and linked: 6\n")
+        self.assertRegex(self.call('ben', 'up', '--install', second), r"(?s)using the hosts' secret.*ready and linked: 6\n")
 
         self.list_hosts({'web1': keys['web1']})
         self.assertRegex(self.call('ben', 'status'), r'linked: 2\. Further members: web2-1 web2-2 web3-1 web4-\S+\n')
@@ -174,6 +183,79 @@ class Deployment(unittest.TestCase):
         self.interrupt_two_rolls(list(keys))
         self.assert_missed_nothing(audience)
         self.assertEqual(self.call('ben', 'down').count(': down'), 3)
+
+    def test_a_host_that_has_missed_a_deploy_and_the_way_back(self):
+        keys = {name: f'address={ADDRESSES[name]} nodes=1 flags="--lanes=1 --drain-time=0"' for name in ('web1', 'web2')}
+        first, second = self.variant_of_archive('first'), self.variant_of_archive('second')
+        self.list_hosts(keys)
+        self.call('ann', 'up', '--install', first)
+        self.call('ann', 'down', '--host', 'web1')
+        self.list_hosts({'web2': keys['web2']})
+        self.call('ann', 'roll', '--install', second)
+        self.list_hosts(keys)
+        for script in ('up', 'status'):
+            output = self.call('ben', script, code=1)
+            self.assertRegex(output, rf'(?s)web1: [^\n]*runs the archive {first} .*web2: [^\n]*runs the archive {second} ')
+            self.assertRegex(output, rf'web1 has missed the latest archive.*Run roll.sh --inventory \S+ --install {second}\n')
+        self.call('ben', 'roll', '--install', second)
+        self.call('ben', 'status')
+
+        self.assert_rolls('ann', keys, '--back')
+        self.assertEqual({self.release_of(name) for name in keys}, {'first'})
+        self.assertIn('web1, web2 cannot go back; nothing was changed', self.call('ann', 'roll', '--back', code=1))
+
+        # Only the hosts that have got a release go back from it.
+        self.list_hosts({'web2': keys['web2']})
+        self.call('ann', 'roll', '--install', second)
+        self.list_hosts(keys)
+        before = self.pids(['web1'])
+        self.call('ann', 'roll', '--back')
+        self.assertEqual(({self.release_of(name) for name in keys}, self.pids(['web1'])), ({'first'}, before))
+
+    def start_nginx(self):
+        """Runs the shipped file, and returns its URL."""
+        text = (HERE.parents[1] / 'deploy/nginx/by-session.conf').read_text().replace('10.0.0.', '10.99.0.')
+        paths = ''.join(f'{name}_temp_path /run/{name}; ' for name in ('client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'))
+        (self.folder / 'nginx.conf').write_text(re.sub(r'(?m)^error_log .*', 'error_log stderr crit;', text).replace('\nhttp {', f'\nhttp {{ {paths}'))
+        sh('/usr/sbin/nginx', '-e', 'stderr', '-t', '-c', self.folder / 'nginx.conf')
+        subprocess.Popen(['/usr/sbin/nginx', '-e', 'stderr', '-g', 'daemon off;', '-c', self.folder / 'nginx.conf'])
+        until(lambda: pathlib.Path('/run/nginx.pid').stat().st_size > 0, lambda: 'the start of nginx')
+        return 'http://127.0.0.1'
+
+    def test_backend_mode_behind_nginx_with_default_options(self):
+        self.script_variables = {}
+        self.configure(DEFAULT_CONFIG)
+        keys = {name: f'address={ADDRESSES[name]} {more} flags="--config gossamer.toml"'
+                for name, more in (('web1', 'nodes=1'), ('web2', 'nodes=1 spare-port=7950'), ('web3', ''))}
+        self.list_hosts(keys)
+
+        def program(name, before=''):
+            return self.executable(name, f'{before}\nexec "${{0%/*}}/gossamer/bin/gossamer" "$@"')
+
+        self.call('ann', 'up', '--install', program('first'))
+        url = self.start_nginx()
+        audience = self.listen('backend', [url])
+        second = program('second', '# the second release')
+        self.assert_rolls('ann', keys, '--install', second)
+        self.call('ann', 'down', '--host', 'web2')
+        self.call('ann', 'up')
+        self.assertEqual(self.assert_missed_nothing(audience)['failed'], [])
+
+        # This release crashes on web2 only, so web1 has it by then. Only the clients of the crashed node lose their sessions.
+        audience = self.listen('backend', [url])
+        crash = f'[[ -z $LISTEN_PID || $HOME != */web2 || -e /run/crashed ]] || (exec 3>&-; {self.await_roll_of("web2")}; sleep 4; echo $$ > /run/crash) &'
+        output = self.call('ann', 'roll', '--install', program('third', crash), code=1)
+        self.assertRegex(output, r'(?s)web2: a new node has ended.*ready and linked: 4.*Restored: web2, web1. As before: web3')
+        self.assertEqual({(self.hosts.state(name) / 'release/app').read_text() for name in keys}, {second.read_text()})
+        result = json.loads(audience.communicate(timeout=SCRIPT_TIME_S)[0])
+        print(result)
+        self.assertEqual((result['failed'], result['missed']), ([], 0))
+        self.assertLessEqual(len(result['problems']), result['clientsOfCrashed'])
+
+    def await_roll_of(self, name):
+        """Returns a command that waits for the end of this host's next roll."""
+        log = self.hosts.state(name) / 'log'
+        return f'until (($(grep -c "were replaced" {log}) > {log.read_text().count("were replaced")})); do sleep 0.2; done'
 
     def test_front_nodes_and_workers(self):
         front, worker = (shutil.copy(os.environ[f'{job}_PROGRAM'], self.folder / job.lower()) for job in ('FRONT', 'WORKER'))
@@ -190,7 +272,7 @@ class Deployment(unittest.TestCase):
 
         self.list_hosts(keys | {'web2': f'address=10.99.0.2 install={self.executable("broken", "exit 1")}'})
         self.assertRegex(self.call('ben', 'roll', code=1),
-                         r'(?s)web2: restored the previous release.*Rolled: web1. As before: web3')
+                         r'(?s)web2: restored the previous release.*Rolled: web1. Restored: web2. As before: web3')
 
         keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 install={front}'
         self.list_hosts(keys)

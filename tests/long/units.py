@@ -1,4 +1,4 @@
-"""The units of the Debian package under a real systemd, on two hosts that systemd-nspawn boots.
+"""The units of the Debian package and of deploy/cluster under a real systemd, on hosts that systemd-nspawn boots.
 
     units.py [TEST...]     needs root, and installs systemd-nspawn if there is none
 
@@ -54,7 +54,7 @@ class Host:
         self.root, self.address, self.cursor = root, address, None
         cgroups = [one / root.parent.name / root.name for one in own_cgroups()]
         for one in cgroups:
-            one.mkdir(parents=True)
+            one.mkdir(parents=True, exist_ok=True)
 
         def enter_cgroups():
             for one in cgroups:
@@ -341,6 +341,48 @@ class Units(unittest.TestCase):
             self.assertNotIn('is no option', host.log())
 
 
+class Reboots(unittest.TestCase):
+    """The host has logind, and a user without privileges."""
+
+    def boot(self):
+        self.host = Host(pathlib.Path(os.environ['TEST_HOSTS']) / 'web3', '127.0.0.1')
+
+    def reboot(self):
+        self.host.power_off()
+        self.boot()
+        until(lambda: self.as_user('systemctl --user is-system-running', check=False) == 'running', lambda: 'the manager of the user')
+
+    def as_user(self, command, **more):
+        return self.host.run('setpriv', '--reuid=ann', '--regid=ann', '--clear-groups', '--reset-env', 'sh', '-c',
+                             f'cd; export XDG_RUNTIME_DIR=/run/user/$(id -u); {command} 2>&1', **more)
+
+    def script(self, name, **more):
+        return self.as_user(f'GOSSAMER_INTERNAL_UP_TIME=0 /srv/cluster/{name}.sh --inventory hosts', **more)
+
+    def test_bring_back_the_nodes_of_the_scripts_until_their_host_is_ended(self):
+        self.boot()
+        self.addCleanup(lambda: self.host.power_off())
+        shutil.copytree(TREE / 'deploy/cluster', self.host.root / 'srv/cluster')
+        self.host.run('useradd', '--create-home', 'ann')
+        self.host.write('/home/ann/gossamer.toml', 'ping_interval = 12345\nlanes = 1\n')
+        self.host.write('/home/ann/hosts', 'host=local nodes=2 flags="--config gossamer.toml"\n')
+        # Without polkit, only root may allow lingering.
+        command = re.search(r'do not survive a reboot until you run this there: sudo (.*)', self.script('up'))[1]
+        self.host.run(*command.split())
+        self.assertRegex(self.script('up'), '(?s)was up already.*its nodes start again after a reboot')
+
+        self.reboot()
+        until(lambda: 'ready and linked: 2' in self.script('status', check=False), lambda: self.script('status', check=False))
+        self.assertEqual(self.as_user('systemctl --user is-active gossamer-cluster'), 'active')
+        self.assertEqual(self.host.handshake()['pingInterval'], 12345)
+        self.assertIn('all nodes were replaced', self.script('roll'))
+
+        self.script('down')
+        self.reboot()
+        until(lambda: self.as_user('systemctl --user is-active gossamer-cluster', check=False) == 'inactive', lambda: 'an inactive unit')
+        self.assertIn('local: down', self.script('status', check=False))
+
+
 def package():
     if given := os.environ.get('GOSSAMER_PACKAGE'):
         return pathlib.Path(given)
@@ -356,10 +398,15 @@ def make_hosts(folder, deb):
     for name in ('etc/resolv.conf', 'etc/hosts', 'etc/ssl/certs/ca-certificates.crt'):  # to reach the package sources
         shutil.copy(f'/{name}', root / name)
     proxies = {name: value for name, value in os.environ.items() if name in ('http_proxy', 'https_proxy')}
-    sh('chroot', root, 'sh', '-ec',
-       'apt-get -qq update || true; apt-get -qq install -y --no-install-recommends /srv/gossamer.deb',
-       env=CLEAN | proxies | {'DEBIAN_FRONTEND': 'noninteractive'}, timeout=1200)
-    sh('cp', '-a', '--reflink=auto', root, folder / 'web2')
+
+    def install(host, packages):
+        sh('chroot', host, 'sh', '-ec', f'apt-get -qq update || true; apt-get -qq install -y --no-install-recommends {packages}',
+           env=CLEAN | proxies | {'DEBIAN_FRONTEND': 'noninteractive'}, timeout=1200)
+
+    install(root, '/srv/gossamer.deb')
+    for name in ('web2', 'web3'):
+        sh('cp', '-a', '--reflink=auto', root, folder / name)
+    install(folder / 'web3', 'dbus libpam-systemd')
 
 
 def remove_cgroups(name):

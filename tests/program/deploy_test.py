@@ -31,7 +31,7 @@ class Scripts(Case):
         ended = subprocess.run(
             [self.scripts / f'{name}.sh', *arguments], capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
             env=environment(HOME=str(self.folder), XDG_STATE_HOME='', XDG_CONFIG_HOME='', XDG_RUNTIME_DIR=str(self.folder),
-                            **{'GOSSAMER_PROGRAM': path(), **variables}))
+                            **{'GOSSAMER_PROGRAM': path(), 'GOSSAMER_INTERNAL_UP_TIME': '0', **variables}))
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         return ended.stdout + ended.stderr
 
@@ -122,7 +122,7 @@ class Scripts(Case):
                                              f'while ((SECONDS < {PATIENCE_S})); do sleep 0.1; done\n')
         os.chmod(supervisor, 0o700)
         self.addCleanup(self.call, 'down')
-        script = ''.join((self.scripts / f'{name}.sh').read_text() for name in ('agent_survey', 'agent_release', 'agent'))
+        script = ''.join((self.scripts / f'{name}.sh').read_text() for name in ('needs', 'agent_survey', 'agent_release', 'agent_boot', 'agent'))
         script += f'secret=none token=test start_time=3 roll_time=3; mkdir -p "$state"; up() {{ do_up {supervisor} --nodes=0 --; }}; {command}'
         return subprocess.run(['bash'], input=script, capture_output=True, text=True, timeout=PATIENCE_S, check=False,
                               env=environment(HOME=str(self.folder), XDG_STATE_HOME=''))
@@ -157,6 +157,114 @@ class Scripts(Case):
                 self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
                 self.assertEqual((self.folder / '.local/state/gossamer/release/app').read_text(), f'{release}\n')
                 self.call('down')
+
+    def install(self, script, number, *arguments, before='', **more):
+        """Installs a program whose handshake shows its number, in the last digit of pingInterval."""
+        program = self.file(f'program{number}', f'#!/bin/bash\n{before}\nexec {path()!r} --lanes 1 --ping-interval 2500{number} "$@"\n')
+        return self.call(script, '--install', program, *arguments, **more)
+
+    def test_undo_a_release_that_crashes_after_its_start_and_go_back_on_demand(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports()
+
+        def release():
+            return re.search(r'"pingInterval":2500(\d)', str(get(port, POLLING)[1]))[1]
+
+        self.install('up', 1, '--nodes', '1', '--port', str(port))
+        self.assertRegex(self.call('roll', '--back', code=1), '(?s)no earlier release.*nothing was changed')
+        self.install('roll', 2)
+        self.assertRegex(self.call('status'), r'local: up, pid \d+, runs its own gossamer and the app \S+/program2 \(SHA-256 \w{12}\)')
+        self.call('roll', '--back')
+        self.assertEqual(release(), '1')
+        self.assertIn('no earlier release', self.call('roll', '--back', code=1))
+        self.assertIn('not both', self.install('roll', 2, '--back', code=1))
+
+        # It crashes while the script waits, which it does once the old node has gone.
+        log = self.folder / '.local/state/gossamer/log'
+        count = log.read_text().count('were replaced')
+        crash = (f'[[ -z $LISTEN_PID ]] || {{ until (($(grep -c "were replaced" {log}) > {count})); do sleep 0.2; done; '
+                 f'sleep 8; [[ -e {self.folder}/crashed ]] || {{ touch {self.folder}/crashed; kill -KILL $$; }}; }} &')
+        output = self.install('roll', 3, before=crash, code=1, GOSSAMER_INTERNAL_UP_TIME='10')
+        self.assertRegex(output, '(?s)stay up for 30 s.*local: a new node has ended.*Restored: local')
+        self.assertEqual(release(), '1')
+
+    def test_go_back_to_no_release_before_a_migration(self):
+        self.addCleanup(self.call, 'down')
+        self.install('up', 1, '--nodes', '1', '--port', str(free_ports()))
+        self.call('down')
+        self.install('up', 2, '--nodes', '1', '--port', str(free_ports()), before='[[ -z $LISTEN_PID ]] || echo this node has migrated the store')
+        self.assertRegex(self.call('roll', '--back', code=1), 'has migrated the store, so it must stay.*nothing was changed')
+
+    def test_check_their_needs_first(self):
+        old_bash = self.file('old-bash', 'BASH_VERSION=3.2.57\n')
+        self.assertEqual(self.call('up', code=1, BASH_ENV=old_bash), 'up.sh: this machine lacks bash 4.4 or later instead of 3.2.57\n')
+        tools = self.folder / 'tools'
+        tools.mkdir()
+        for tool in pathlib.Path('/usr/bin').iterdir():
+            if tool.name not in ('flock', 'ssh'):
+                (tools / tool.name).symlink_to(tool)
+        self.assertRegex(self.call('up', code=1, PATH=str(tools)), '(?s)local: it lacks flock\n.*nothing was changed')
+        hosts = self.file('hosts', 'host=nobody@gossamer.invalid\n')
+        self.assertIn('this machine lacks ssh', self.call('status', '--inventory', hosts, code=1, PATH=str(tools)))
+        self.assertFalse((self.folder / '.local').exists())
+
+    def test_leave_a_script_for_the_next_boot_until_the_host_is_ended(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 3}\n')
+        state = self.folder / '.local/state/gossamer'
+        self.assertIn(f'Let the boot run {state}/start', self.call('up', '--inventory', hosts, GOSSAMER_PING_INTERVAL='12345'))
+        pid = int((state / 'pid').read_text())
+        self.assertEqual(subprocess.check_output([state / 'start'], text=True, timeout=PATIENCE_S), f'{pid}\n')
+        os.kill(pid, signal.SIGKILL)
+        wait_until(lambda: get(port, POLLING)[0] == 0)
+        with subprocess.Popen([state / 'start'], env={}, cwd='/'):
+            try:
+                wait_until(lambda: '"pingInterval":12345' in str(get(port, POLLING)[1]))
+                self.call('roll', '--inventory', hosts)
+            finally:
+                self.call('down')
+        self.assertFalse((state / 'start').exists())
+
+    def test_end_no_host_that_the_others_need_for_their_minimum(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(12)
+        hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 2} flags=--lanes=1\n')
+        self.secret(os.urandom(32).hex().encode(), 0o600)
+        others = [self.enterContext(Running(
+            '--listen=127.0.0.1:0', '--lanes=1', f'--cluster-listen=127.0.0.1:{port + i}', f'--ops-listen=127.0.0.1:{port + i + 1}',
+            f'--cluster-join=127.0.0.1:{port + 1},127.0.0.1:{port + 3}', '--cluster-members-min=2', f'--cluster-name=other{i}',
+            f'--cluster-secret-file={self.folder}/.config/gossamer/secret', f'--cluster-control-dir={self.folder}')) for i in (3, 5)]
+
+        def start():
+            self.call('up', '--inventory', hosts, GOSSAMER_CLUSTER_MEMBERS_MIN='2')
+            wait_until(lambda: 'Further members: other3 other5' in self.call('status'))
+
+        start()
+        self.assertIn('local: down', self.call('down', '--inventory', hosts, '--host', 'local'))
+        start()
+        others[1].send(signal.SIGKILL)
+        wait_until(lambda: 'Further members: other3\n' in self.call('status'))
+        self.assertRegex(self.call('down', '--inventory', hosts, '--host', 'local', code=1),
+                         'would reach 1 of the 2 members.*--force; nothing was changed')
+        self.assertEqual(get(port + 4, '/readyz')[0], 200)
+        self.assertIn('local: down', self.call('down', '--inventory', hosts, '--host', 'local', '--force'))
+
+    def test_end_no_host_that_the_others_need_for_their_majority(self):
+        script = '''source "$1/lib.sh"; add_host test host=a; work=$2
+            begin_reach() { (source "$here/agent_survey.sh"; source "$here/agent.sh"
+              read_supervisor() { :; }; node_names() { echo a1; }; ask_node() { echo "$JSON"; }; do_reach; tell exit 0) > "$work/reach.0" & }
+            require_enough_others 0'''
+        for voters, missing, is_refused in (('', '', False), ('a', '', False), ('ab', '', False), ('abc', '', False), ('abc', 'c', True),
+                                            ('abcd', 'd', False), ('abcd', 'cd', True), ('abcde', 'de', True), ('abcde', 'cde', False),
+                                            ('bcd', 'd', False)):
+            with self.subTest(voters=voters, missing=missing):
+                own = {'name': 'a1', 'state': 'up', 'leaving': False, 'link': True, 'host': 'a@10.0.0.1'}
+                hosts = {key: [f'{name}@10.0.0.1' for name in names] for key, names in (('voters', voters), ('missing', missing))}
+                answer = json.dumps({'self': own, 'members': [own], **({'hosts': hosts} if voters else {})}, separators=(',', ':'))
+                ended = subprocess.run(['bash', '-c', script, 'test', self.scripts, self.folder], capture_output=True, text=True,
+                                       timeout=PATIENCE_S, check=False, env=environment(JSON=answer))
+                self.assertEqual((ended.returncode, 'would have no majority' in ended.stderr), (is_refused, is_refused), ended.stderr)
 
     def test_refuse_files_that_are_no_release(self):
         damaged = self.file('app', '#!/bin/sh\n')
