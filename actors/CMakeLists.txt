@@ -17,7 +17,7 @@ add_library(gossamer_actors STATIC
   remote/remote_proxy_caf.cpp remote/addressed_actor_caf.cpp remote/socket_address.cpp remote/socket_messages_caf.cpp
   remote/message_content_caf.cpp remote/stream_failures_caf.cpp
   supervision/actor_service_caf.cpp supervision/request_tracker_caf.cpp supervision/stable_handle_caf.cpp
-  supervision/supervisor_caf.cpp
+  supervision/actor_tasks_caf.cpp supervision/pool_queue_caf.cpp supervision/supervisor_caf.cpp
   sending/message_types_caf.cpp
   sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/lane_holds.cpp
   sending/join_log.cpp sending/operators.cpp

@@ -1,4 +1,5 @@
 add_library(gossamer_gateway STATIC
+  control/actors_text.cpp server/actor_survey.cpp
   control/control_socket.cpp control/inventory.cpp control/members_text.cpp control/server_inventory.cpp control/text_table.cpp
   control/votes_text.cpp
   cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp

@@ -587,9 +587,11 @@ void node_messages::execute(const request& incoming, cluster::server_emit& messa
 void node_messages::execute(const request& incoming, cluster::server_emit_ack& message) {
   if (message.image.nsp == server_core::report_nsp) {
     const auto event = socketio::event_in(message.image);
-    const args answer = event && server_.on_request ? server_.on_request(event->args) : args();
-    return adapter_->send_to(incoming.receipt.from,
-                             cluster::server_answer{message.request, as_array(answer), {}});
+    const auto answer = [adapter = adapter_, requester = incoming.receipt.from,
+                         id = message.request](const args& values) {
+      adapter->send_to(requester, cluster::server_answer{id, as_array(values), {}});
+    };
+    return event && server_.on_request ? server_.on_request(event->args, answer) : answer({});
   }
   call_handlers(incoming, std::move(message.image), message.request);
 }

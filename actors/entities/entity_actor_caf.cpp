@@ -6,6 +6,7 @@
 #include "actors/table/callback_scope.hpp"
 #include "gossamer/actors.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/lanes/entity_scope.hpp"
 
 #include <algorithm>
 #include <string>
@@ -185,6 +186,7 @@ bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket&
   has_timer_run_last_ = new_run->has_changed_timers = cause == run_cause::timer;
   if (cause == run_cause::timer) new_run->timers.fire(wall);
   const callback_scope scope(home());
+  const entity_scope subject(home(), type().name, key_);
   const handler_scope event_scope(home(), new_run->request.event);
   std::optional<args> answer;
   std::exception_ptr exception;
@@ -289,6 +291,7 @@ void entity_actor::run_stop_hook(entity_stop reason) {
   entity_run self(*this, key_, *type_, home());
   self.timers = state_.timers;
   const callback_scope scope(home());
+  const entity_scope subject(home(), type().name, key_);
   const handler_scope event_scope(home(), entity_stop_event);
   try {
     (void)hook->run(value_.get(), self, make_args(reason));

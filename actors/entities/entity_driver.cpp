@@ -394,6 +394,7 @@ std::uint64_t entity_driver::wall_microseconds() {
 
 void entity_driver::execute(const entities::call_ticket& ticket, shard_index shard,
                             entities::entity_call call) {
+  ++open_calls;
   post_to_table(shard, ticket.size_bytes,
                 [ticket, shard, call = std::move(call)](entity_table& table) mutable {
                   table.execute(ticket, shard, std::move(call));
@@ -463,6 +464,7 @@ void entity_driver::on_executed(const entities::call_ticket& ticket, call_status
       const bool is_by_votes = !votes.may_take() || votes.may_return;
       status = is_by_votes ? entities::refusal_by(votes) : call_status::unavailable;
     }
+    --open_calls;
     core_.on_executed(ticket, status, std::move(values), now);
   });
 }

@@ -57,6 +57,17 @@ class entity_driver final : public node::service_driver,
   [[nodiscard]] const entity_definition& definition() const override { return type_; }
   /// Returns null if the type has only one copy or a store, or the server has no cluster.
   [[nodiscard]] const entity_copies* copies() const { return copies_.get(); }
+  [[nodiscard]] bool has_handlers() const { return has_handlers_; }
+  /// Calls `done` on a lane with the result of `entity_table::has`.
+  void locate(const std::string& key, std::function<void(std::optional<bool>)> done) {
+    const shards::shard_index shard = shards::shard_of(key);
+    post_to_table(shard, key.size(), [shard, key, done = std::move(done)](entity_table& table) {
+      done(table.has(shard, key));
+    });
+  }
+
+  /// The calls that this node's entities have taken and not answered.
+  std::atomic<std::size_t> open_calls{0};
 
  private:
   friend class entity_copies;

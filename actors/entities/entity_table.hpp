@@ -81,6 +81,9 @@ class entity_table {
   virtual ~entity_table() = default;
   virtual void execute(const entities::call_ticket& ticket, shards::shard_index shard,
                        entities::entity_call call) = 0;
+  /// Returns whether the entity is in memory, or nothing if this node does not serve the shard.
+  [[nodiscard]] virtual std::optional<bool> has(shards::shard_index shard,
+                                                const std::string& key) const = 0;
   // See `sharding::driver` and `record_node::driver`.
   virtual void on_served(shards::shard_index shard, std::uint64_t term) = 0;
   virtual void on_reassigned(shards::shard_index shard) = 0;

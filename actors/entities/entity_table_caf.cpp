@@ -46,6 +46,10 @@ class lane_table final : public entity_table, public entity_home {
     actor.call(ticket, std::move(call));
   }
 
+  [[nodiscard]] std::optional<bool> has(shard_index shard, const std::string& key) const override {
+    return shards_[shard].term == 0 ? std::nullopt : std::optional(find(shard, key) != nullptr);
+  }
+
   void on_served(shard_index shard, std::uint64_t term) override {
     shard_entities& state = shards_[shard];
     const bool was_active = state.term != 0 && !state.is_reassigned;

@@ -4,6 +4,7 @@
 
 #include "actors/handlers/user_call.hpp"
 #include "actors/sending/charged_message_caf.hpp"
+#include "actors/sending/request_time_caf.hpp"
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/waiting.hpp"
@@ -57,8 +58,8 @@ error_code socket_requests::send(const caf::strong_actor_ptr& target, caf::messa
                                  milliseconds timeout, shared_work work, answer_handler done) {
   auto& self = dynamic_cast<lean_actor&>(socket_);
   auto& home = socket_.home();
-  const auto id = self.new_request_id(caf::message_priority::normal);
-  const auto added = waiting_.add(id.response_id().integer_value(), std::move(done),
+  const auto id = request_time::with(self.new_request_id(caf::message_priority::normal), timeout);
+  const auto added = waiting_.add(request_time::number_of(id), std::move(done),
                                   deadline_after(home.now(), timeout));
   if (!added) return added.error();
   rearm();
@@ -70,7 +71,7 @@ error_code socket_requests::send(const caf::strong_actor_ptr& target, caf::messa
 }
 
 void socket_requests::on_answer(caf::mailbox_element& answer) {
-  auto done = waiting_.complete(answer.mid.integer_value());
+  auto done = waiting_.complete(request_time::number_of(answer.mid));
   if (done) call(*done, answer_in(answer));
 }
 
@@ -152,16 +153,16 @@ class server_request final : public lean_actor, private timer {
   [[nodiscard]] const char* name() const override { return "request"; }
 
   void ask(const caf::strong_actor_ptr& target, caf::message message, milliseconds timeout) {
-    id_ = new_request_id(caf::message_priority::normal);
+    const auto id = request_time::with(new_request_id(caf::message_priority::normal), timeout);
     home().arm(*this, deadline_after(home().now(), timeout));
     target->enqueue(
-        charged_message<shared_work>::make(ctrl(), id_, std::move(message), request_->work),
+        charged_message<shared_work>::make(ctrl(), id, std::move(message), request_->work),
         &unit(home()));
   }
 
  private:
   void on_message(caf::mailbox_element& message) override {
-    if (message.mid != id_.response_id()) return drop_unknown(message);
+    if (!message.mid.is_response()) return drop_unknown(message);
     finish(answer_in(message));
   }
   void on_timer(time_point) override { finish(failed_answer(caf::sec::request_timeout)); }
@@ -187,7 +188,6 @@ class server_request final : public lean_actor, private timer {
 
   const nsp_ref nsp_;
   const std::shared_ptr<open_request> request_;
-  caf::message_id id_;
 };
 
 error_code try_ask(const nsp_ref& nsp, caf::strong_actor_ptr target, caf::message message,

@@ -3,13 +3,14 @@
 // singleton's name. It points the callers' stable handles at the actors that have their names.
 //
 // A node that stops waits until the callers have sent their last messages, and its named actors
-// have handled them.
+// have handled them. Singletons and named supervisors also get time for their promised answers.
 //
 // Runs on: any thread, except where marked.
 // Limits: `handles_max` names with a handle in use. A message waits at most `wait_time_max`.
 #pragma once
 
 #include "actors/remote/remote_actors.hpp"
+#include "actors/supervision/actor_figures.hpp"
 #include "runtime/node/cluster_view.hpp"
 #include "runtime/node/service_driver.hpp"
 
@@ -49,6 +50,8 @@ class actor_service : public node::service_driver {
 
   /// Notes which members are leaving, or may be down. Runs on: the service lane.
   virtual void update(const node::cluster_view& view) = 0;
+  /// Returns the figures of the singletons and pools of the server's actor system.
+  [[nodiscard]] virtual std::vector<actor_figures> figures() const = 0;
   /// False if a stop need not wait for this service.
   [[nodiscard]] virtual bool is_used() const = 0;
 
@@ -56,7 +59,8 @@ class actor_service : public node::service_driver {
   using service_driver::service_driver;
 };
 
-/// `nodes` is null without a cluster. A singleton has `end_time` to end. Call `start` next.
+/// `nodes` is null without a cluster. A singleton has `end_time` to end, of which a stop waits half
+/// for promised answers. Call `start` next.
 [[nodiscard]] std::shared_ptr<actor_service> make_actor_service(
     caf::actor_system& system, lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
     std::shared_ptr<remote_actors> names, actor_service::caller call, duration end_time);

@@ -6,6 +6,7 @@
 #include "actors/supervision/actor_service.hpp"
 #include "actors/supervision/stable_handle_caf.hpp"
 #include "actors/supervision/supervisor_caf.hpp"
+#include "runtime/lanes/scheduler_caf.hpp"
 #include "runtime/shards/singleton_election.hpp"
 
 #include <caf/send.hpp>
@@ -25,6 +26,9 @@ namespace {
 using shards::node_stage;
 using shards::singleton_election;
 
+/// After this many restarts in a row, a singleton tries another node.
+constexpr std::size_t singleton_restarts_max = 10;
+
 void check_actor_name(const std::string& name) {
   if (name.empty() || name.size() > actor_names::name_bytes_max)
     throw std::invalid_argument("gossamer: an actor's name has 1 to 256 bytes");
@@ -43,6 +47,8 @@ class actor_service_driver final : public actor_service {
         system_(system),
         names_(std::move(names)),
         call_(std::move(call)),
+        // A test server's time stands still while it stops.
+        answer_time_(lanes.options().drive == lane_drive::stepped ? duration() : end_time / 2),
         election_(end_time) {}
 
   void offer(const std::string& name, factory make_instance, signature_source signatures) override;
@@ -52,6 +58,7 @@ class actor_service_driver final : public actor_service {
                                      signature_source wanted) override;
   void watch(const std::string& name, change_handler on_change, signature_source wanted) override;
   void update(const node::cluster_view& view) override;
+  [[nodiscard]] std::vector<actor_figures> figures() const override;
   [[nodiscard]] bool is_used() const override {
     const std::lock_guard lock(mutex_);
     return follows_names_ || election_.has_callers();
@@ -112,6 +119,7 @@ class actor_service_driver final : public actor_service {
   [[nodiscard]] std::set<std::string> signatures_of(signature_source source) const {
     return source == nullptr ? std::set<std::string>() : source(system_);
   }
+  [[nodiscard]] actor_census& census() const { return lane_scheduler::of(system_)->census(); }
   void follow_names();
   void refuse_singleton_name(const std::string& name) const;
   /// Notes this node's actor with the name, which may be empty, after `names_` has it.
@@ -140,6 +148,7 @@ class actor_service_driver final : public actor_service {
   }
   void on_leave() override {
     is_leaving_ = is_closing_ = true;
+    answers_until_ = service_lane().now() + answer_time_;
     elect(
         [this](auto& election) { election.set_stage(node_stage::closing, service_lane().now()); });
   }
@@ -171,6 +180,7 @@ class actor_service_driver final : public actor_service {
   caf::actor_system& system_;  // It may be used only until `close`.
   const std::shared_ptr<remote_actors> names_;
   const caller call_;
+  const duration answer_time_;  // A stop waits this long for promised answers.
   std::atomic<bool> has_offers_{false};
 
   mutable std::mutex mutex_;  // It guards the next eight members.
@@ -195,6 +205,7 @@ class actor_service_driver final : public actor_service {
   bool has_cut_singleton_ = false;  // True if a singleton was killed in this stop.
   bool is_leaving_ = false;
   bool is_closing_ = false;
+  time_point answers_until_{};
 };
 
 // -- the program's calls --------------------------------------------------------------------------
@@ -225,6 +236,7 @@ void actor_service_driver::offer(const std::string& name, factory make_instance,
       throw std::invalid_argument("gossamer: a server offers at most 1024 singletons");
     offers_[name] = {std::make_shared<const factory>(std::move(make_instance)),
                      signatures_of(signatures)};
+    census().tally_of("singleton", name);  // The figures also list a node that only offers it.
     changed_.has_all = true;
   }
   if (!has_offers_.exchange(true)) start();
@@ -241,11 +253,14 @@ void actor_service_driver::refuse_singleton_name(const std::string& name) const 
 
 void actor_service_driver::add_name(const std::string& name, const caf::actor& actor) {
   refuse_singleton_name(name);
-  if (const stable_handle* const handle = stable_handle::in(actor);
-      handle != nullptr && handle->is_for_name())
+  if (stable_handle::in(actor) != nullptr)
     throw std::invalid_argument("gossamer: a handle from any_of or singleton cannot be registered");
   names_->add(name, actor);
   on_named(name, actor);
+  lane_scheduler* const scheduler = lane_scheduler::of(actor.home_system());
+  if (scheduler != nullptr &&
+      scheduler->census().give_name(actor.id(), name, /*is_supervised=*/false))
+    actor->attach_functor([scheduler, id = actor.id()] { scheduler->census().forget_name(id); });
 }
 
 void actor_service_driver::remove_name(const std::string& name) {
@@ -255,7 +270,7 @@ void actor_service_driver::remove_name(const std::string& name) {
 }
 
 void actor_service_driver::on_named(const std::string& name, const caf::actor& actor) {
-  stable_handle* const supervisor = stable_handle::in(actor);
+  pool_queue* const supervisor = queue_of(actor);
   if (supervisor != nullptr) supervisor->on_vacancy_change(this, turn_requester());
   std::unique_lock lock(mutex_);
   if (is_closed_) return;
@@ -301,11 +316,8 @@ caf::actor actor_service_driver::handle_of(const std::string& name, bool is_sing
   const auto on_waiting = [service = weak(), name] {
     if (const auto self = service.lock()) self->revisit(name);
   };
-  const auto handle = handles_[key] =
-      stable_handle::make(system_, {.name = name,
-                                    .signatures = signatures_of(wanted),
-                                    .is_for_name = true,
-                                    .on_waiting = on_waiting});
+  const auto handle = handles_[key] = stable_handle::make(
+      system_, {.name = name, .signatures = signatures_of(wanted), .on_waiting = on_waiting});
   changed_.add(name);
   election_.set_calling();
   lock.unlock();
@@ -324,6 +336,15 @@ void actor_service_driver::watch(const std::string& name, change_handler on_chan
     changed_.add(name);
   }
   follow_names();
+}
+
+std::vector<actor_figures> actor_service_driver::figures() const {
+  std::vector<actor_figures> figures;
+  const std::lock_guard lock(mutex_);
+  if (is_closed_) return figures;
+  for (const auto& [key, tally] : census().tallies())
+    figures.push_back({key.first, key.second, tally->running, tally->backlog, tally->restarts});
+  return figures;
 }
 
 void actor_service_driver::close() {
@@ -370,7 +391,7 @@ std::vector<std::string> actor_service_driver::vacant_names() {
   std::vector<std::string> names;
   for (const auto& [name, address] : supervisors) {
     const auto supervisor = caf::actor_cast<caf::actor>(address);
-    if (supervisor && stable_handle::in(supervisor)->is_vacant()) names.push_back(name);
+    if (supervisor && queue_of(supervisor)->is_vacant()) names.push_back(name);
     if (supervisor) continue;
     const std::lock_guard erase_lock(mutex_);
     if (const auto entry = supervisors_.find(name);
@@ -405,8 +426,11 @@ time_point actor_service_driver::turn(time_point now) {
   // A status must follow the names, and the messages that were sent to former targets.
   if (!orders.messages.empty()) names_->flush_outbox();
   for (const auto& [target, status] : orders.messages) send(target, wire::write_fields(status));
-  for (const std::string& name : orders.stops)
-    caf::anon_send_exit(running_.at(name).control, caf::exit_reason::user_shutdown);
+  // A singleton that ends for another reason than a stop may have a successor already.
+  for (const std::string& name : orders.stops) {
+    drain_supervisor(running_.at(name).control, caf::exit_reason::user_shutdown,
+                     is_leaving_ ? answer_time_ : duration());
+  }
   notify_watchers(changed);
   if (const std::size_t unread = is_closing_ ? names_->unread_bytes_for_names() : 0;
       unread < std::exchange(unread_bytes_, unread))
@@ -419,8 +443,15 @@ bool actor_service_driver::has_left() const {
   std::unique_lock lock(mutex_);
   const bool has_callers = election_.has_callers();
   if (!waiting_handles_.empty() || !election_.has_left(service_lane().now())) return false;
+  const auto supervisors = supervisors_;
   lock.unlock();
-  return !has_callers || names_->unread_bytes_for_names() == 0;
+  if (!has_callers) return true;
+  if (names_->unread_bytes_for_names() != 0) return false;
+  return service_lane().now() >= answers_until_ ||
+         std::ranges::none_of(supervisors, [](const auto& entry) {
+           const auto supervisor = caf::actor_cast<caf::actor>(entry.second);
+           return supervisor && queue_of(supervisor)->has_requests();
+         });
 }
 
 void actor_service_driver::start_singleton(const std::string& name, std::uint64_t fence) {
@@ -435,7 +466,8 @@ void actor_service_driver::start_singleton(const std::string& name, std::uint64_
   };
   service_lane().log().info("singleton '{}' starts on this node: fence={}", name, fence);
   const caf::actor handle =
-      (running_[name] = start_supervisor(system_, std::move(make_next), {.name = name},
+      (running_[name] = start_supervisor(system_, std::move(make_next),
+                                         {.name = name, .restarts_max = singleton_restarts_max},
                                          singleton.signatures, supervision::singleton))
           .handle;
   names_->add(name, handle);

@@ -28,16 +28,20 @@ void request_tracker::track(caf::mailbox_element& message) {
   newer_.emplace(message.sender.get(), message.mid.request_id().integer_value());
 }
 
+bool request_tracker::has_requests() {
+  const std::lock_guard lock(mutex_);
+  return !newer_.empty() || !older_.empty();
+}
+
+// The request stays open until its answer is on its way, because a stop waits for it.
 void request_tracker::enqueue(caf::mailbox_element_ptr answer, caf::execution_unit* unit) {
   if (answer->sender == nullptr || !answer->mid.is_request()) return;
-  {
-    const request_set::value_type request(answer->sender.get(),
-                                          answer->mid.request_id().integer_value());
-    const std::lock_guard lock(mutex_);
-    if (newer_.erase(request) == 0) older_.erase(request);
-  }
   answer->sender->enqueue(actor_.lock(), answer->mid.response_id(),
                           answer->move_content_to_message(), unit);
+  const request_set::value_type request(answer->sender.get(),
+                                        answer->mid.request_id().integer_value());
+  const std::lock_guard lock(mutex_);
+  if (newer_.erase(request) == 0) older_.erase(request);
 }
 
 // A requester ignores a second answer, such as this one after CAF's error for an unread request.

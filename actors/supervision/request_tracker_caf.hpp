@@ -34,6 +34,7 @@ class request_tracker final : public caf::monitorable_actor {
 
   /// Call it before the actor gets the message. It leaves other messages than requests alone.
   void track(caf::mailbox_element& message);
+  [[nodiscard]] bool has_requests();
 
   using caf::monitorable_actor::enqueue;
   /// Takes an answer, and passes it on to the requester.

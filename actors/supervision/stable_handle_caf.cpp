@@ -4,7 +4,7 @@
 
 #include "actors/remote/message_content_caf.hpp"
 #include "actors/remote/remote_proxy_caf.hpp"
-#include "actors/supervision/request_tracker_caf.hpp"
+#include "actors/sending/request_time_caf.hpp"
 #include "runtime/lanes/scheduler_caf.hpp"
 
 #include <caf/default_attachable.hpp>
@@ -24,13 +24,27 @@ bool lacks_signature(const stable_handle::target& receiver, const caf::mailbox_e
   });
 }
 
+}  // namespace
+
 bool is_ending(const caf::strong_actor_ptr& actor) {
   return actor->get()->getf(caf::abstract_actor::is_shutting_down_flag |
                             caf::abstract_actor::is_terminated_flag |
                             caf::abstract_actor::is_cleaned_up_flag);
 }
 
-}  // namespace
+bool end_link(caf::monitorable_actor& handle, const caf::exit_msg& exit) {
+  return handle.detach(caf::default_attachable::observe_token{exit.source,
+                                                              caf::default_attachable::link}) != 0;
+}
+
+void refuse_message(caf::actor_system& system, const std::string& name, caf::actor_id handle,
+                    const caf::mailbox_element& message, errc code, const char* cause) {
+  if (lane_scheduler* const scheduler = lane_scheduler::of(system)) {
+    lane_group& lanes = scheduler->lanes();
+    lanes.faults().report(lanes.options().log, actor_fault::unavailable, name, handle, cause);
+  }
+  answer_with(error_with(code, name), message.sender, message.mid);
+}
 
 stable_handle::stable_handle(caf::actor_config& config, settings options)
     : caf::monitorable_actor(config), options_(std::move(options)) {}
@@ -44,16 +58,6 @@ caf::strong_actor_ptr stable_handle::make(caf::actor_system& system, settings op
 stable_handle* stable_handle::in(const caf::actor& actor) {
   return actor ? dynamic_cast<stable_handle*>(caf::actor_cast<caf::abstract_actor*>(actor))
                : nullptr;
-}
-
-bool stable_handle::take_exit(const caf::mailbox_element& message) {
-  if (!message.content().match_elements<caf::exit_msg>()) return false;
-  const auto& exit = message.content().get_as<caf::exit_msg>(0);
-  const bool is_from_link = detach(caf::default_attachable::observe_token{
-                                exit.source, caf::default_attachable::link}) != 0;
-  if (options_.on_exit) options_.on_exit(exit.reason);
-  // An actor that is linked to a name's handle must not end an actor that serves the whole cluster.
-  return options_.on_exit || is_from_link;
 }
 
 const stable_handle::target* stable_handle::next_target(const caf::mailbox_element& message) {
@@ -71,28 +75,39 @@ const stable_handle::target* stable_handle::next_target(const caf::mailbox_eleme
 void stable_handle::send_to(const target& receiver, caf::mailbox_element_ptr message,
                             caf::execution_unit* unit) {
   if (lacks_signature(receiver, *message))
-    return refuse(*message, error_with(errc::actor_unavailable, options_.name),
-                  "no actor with the name has the signature of the message");
-  if (receiver.tracker != nullptr) request_tracker::of(receiver.tracker).track(*message);
+    return refuse_message(home_system(), options_.name, id(), *message, errc::actor_unavailable,
+                          "no actor with the name has the signature of the message");
   receiver.actor->enqueue(std::move(message), unit);
 }
 
 // A message that cannot be encoded is refused when it is sent to another node.
 std::size_t stable_handle::size_of(const caf::mailbox_element& message) {
   std::vector<char> envelope;
-  if (options_.is_for_name) (void)encode_envelope(home_system(), id(), {}, message, envelope);
+  (void)encode_envelope(home_system(), id(), {}, message, envelope);
   return std::min(envelope.size(), remote_actors::envelope_bytes_max);
 }
 
 caf::mailbox_element_ptr stable_handle::take_oldest() {
   caf::mailbox_element_ptr message = std::move(waiting_.front().message);
+  // The time that a request has waited here counts. Its id stays once another node or a supervisor
+  // has noted it.
+  if (const auto time_left = request_time::in(message->mid); time_left && message->stages.empty() &&
+                                                             message->sender != nullptr &&
+                                                             message->sender->node() == node()) {
+    const duration waited = home_system().clock().now() - waiting_.front().since;
+    message->mid =
+        request_time::with(message->mid, std::chrono::ceil<milliseconds>(*time_left - waited));
+  }
   waiting_bytes_ -= waiting_.front().size_bytes;
   waiting_.pop_front();
   return message;
 }
 
 void stable_handle::enqueue(caf::mailbox_element_ptr message, caf::execution_unit* unit) {
-  if (take_exit(*message)) return;
+  // An actor that is linked to a name's handle must not end an actor that serves the whole cluster.
+  if (const auto& content = message->content();
+      content.match_elements<caf::exit_msg>() && end_link(*this, content.get_as<caf::exit_msg>(0)))
+    return;
   std::unique_lock lock(mutex_);
   if (const target* const receiver = waiting_.empty() ? next_target(*message) : nullptr) {
     const target_list targets_in_use = targets_;
@@ -114,19 +129,9 @@ void stable_handle::enqueue(caf::mailbox_element_ptr message, caf::execution_uni
   const char* const cause = refusal_;
   lock.unlock();
   if (is_closed) return answer_with(caf::sec::request_receiver_down, message->sender, message->mid);
-  refuse(*message,
-         error_with(cause == nullptr ? errc::link_full : errc::actor_unavailable, options_.name),
-         cause == nullptr ? "too many messages wait for it" : cause);
-}
-
-void stable_handle::refuse(const caf::mailbox_element& message, const caf::error& error,
-                           const char* cause) {
-  if (lane_scheduler* const scheduler = lane_scheduler::of(home_system())) {
-    lane_group& lanes = scheduler->lanes();
-    lanes.faults().report(lanes.options().log, actor_fault::unavailable, options_.name, id(),
-                          cause);
-  }
-  answer_with(error, message.sender, message.mid);
+  refuse_message(home_system(), options_.name, id(), *message,
+                 cause == nullptr ? errc::link_full : errc::actor_unavailable,
+                 cause == nullptr ? "too many messages wait for it" : cause);
 }
 
 void stable_handle::invalidate() {
@@ -141,16 +146,6 @@ std::uint64_t stable_handle::version() {
   return version_;
 }
 
-bool stable_handle::is_vacant() {
-  const std::lock_guard lock(mutex_);
-  return is_vacant_;
-}
-
-void stable_handle::on_vacancy_change(const void* key, std::function<void()> listener) {
-  const std::lock_guard lock(mutex_);
-  vacancy_listeners_[key] = std::move(listener);
-}
-
 bool stable_handle::replace_targets(std::vector<target> targets, const char* refusal,
                                     std::uint64_t version) {
   caf::strong_actor_ptr released;
@@ -158,9 +153,6 @@ bool stable_handle::replace_targets(std::vector<target> targets, const char* ref
   if (is_closed_ || version != version_) return false;
   targets_version_ = version;
   refusal_ = refusal;
-  const auto listeners = std::exchange(is_vacant_, targets.empty()) == targets.empty()
-                             ? decltype(vacancy_listeners_)()
-                             : vacancy_listeners_;
   target_list former;
   if (targets != *targets_)
     former =
@@ -172,7 +164,6 @@ bool stable_handle::replace_targets(std::vector<target> targets, const char* ref
   lock.unlock();
   // A sender holds the list only during one call of `enqueue`, which waits for no thread.
   while (former.use_count() > 1) std::this_thread::yield();
-  for (const auto& [key, listener] : listeners) listener();
   return true;
 }
 
@@ -195,7 +186,7 @@ std::optional<time_point> stable_handle::refuse_older(time_point time, const cha
   const auto oldest = waiting_.empty() ? std::nullopt : std::optional(waiting_.front().since);
   lock.unlock();
   for (const auto& message : refused)
-    refuse(*message, error_with(errc::actor_unavailable, options_.name), cause);
+    refuse_message(home_system(), options_.name, id(), *message, errc::actor_unavailable, cause);
   return oldest;
 }
 
@@ -209,9 +200,7 @@ void stable_handle::close(caf::error reason) {
 }
 
 void stable_handle::on_destroy() {
-  if (is_closed_) return;
-  if (options_.on_unreachable) options_.on_unreachable();
-  cleanup(caf::exit_reason::unreachable, nullptr);
+  if (!is_closed_) cleanup(caf::exit_reason::unreachable, nullptr);
 }
 
 }  // namespace gossamer::detail

@@ -2,14 +2,15 @@
 // *targets*, inside the sender's call. The target sees the original sender, and answers it
 // directly. While no target lives, the messages wait in their order.
 //
-//     a caller's handle for a name ══> a supervisor's handle ──> one of its actors
+//     a caller's handle for a name ══> a named actor, or a supervisor's handle
 //
 // Runs on: any thread. One owner at a time sets the targets.
-// Limits: `waiting_max` messages wait, and for a name at most `waiting_bytes_max`. A request that
+// Limits: `waiting_max` messages of at most `waiting_bytes_max` wait. A request that
 // is refused gets an error, and each refused message is counted and logged.
 #pragma once
 
 #include "actors/remote/remote_actors.hpp"
+#include "gossamer/errc.hpp"
 #include "runtime/base/time.hpp"
 
 #include <caf/actor.hpp>
@@ -22,7 +23,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -31,6 +31,13 @@
 #include <vector>
 
 namespace gossamer::detail {
+
+[[nodiscard]] bool is_ending(const caf::strong_actor_ptr& actor);
+/// Removes the link of `handle` with the source of an exit message. Returns true if there was one.
+bool end_link(caf::monitorable_actor& handle, const caf::exit_msg& exit);
+/// Counts and logs a message for the handle with this name and id. A request gets the error.
+void refuse_message(caf::actor_system& system, const std::string& name, caf::actor_id handle,
+                    const caf::mailbox_element& message, errc code, const char* cause);
 
 class stable_handle final : public caf::monitorable_actor {
  public:
@@ -41,17 +48,11 @@ class stable_handle final : public caf::monitorable_actor {
   struct settings {
     std::string name;
     std::set<std::string> signatures;
-    bool is_for_name = false;  // If true, the targets may be on other nodes.
-    /// If set, it gets the exit messages in place of the targets.
-    std::function<void(const caf::error& reason)> on_exit{};
-    /// Is called when the last reference to the handle has gone.
-    std::function<void()> on_unreachable{};
     /// Is called when messages begin to wait.
     std::function<void()> on_waiting{};
   };
   struct target {
     caf::strong_actor_ptr actor;
-    caf::strong_actor_ptr tracker{};  // If set, a `request_tracker` for the actor.
     /// The handle's signatures that the actor lacks. It gets no messages that have one of them.
     std::vector<std::string> missing_signatures{};
     bool operator==(const target&) const = default;
@@ -65,20 +66,15 @@ class stable_handle final : public caf::monitorable_actor {
 
   /// Returns null if the actor is not a stable handle.
   [[nodiscard]] static stable_handle* in(const caf::actor& actor);
-  [[nodiscard]] bool is_for_name() const { return options_.is_for_name; }
 
   /// Says that the targets are out of date. Messages then wait, until the owner sets targets that
   /// it has chosen after a later call of `version`.
   void invalidate();
   [[nodiscard]] std::uint64_t version();
   /// Passes on the waiting messages. When it returns, no thread still sends to a former target.
-  void set_targets(std::vector<target> targets, std::uint64_t version = 0);
+  void set_targets(std::vector<target> targets, std::uint64_t version);
   /// Refuses the waiting messages, and all further ones until `set_targets`.
   void refuse_all(const char* cause, std::uint64_t version);
-  /// Returns true if the owner has last set no target, as a supervisor does during a restart.
-  [[nodiscard]] bool is_vacant();
-  /// Sets the listener with this key. It runs on the owner's thread when `is_vacant` has changed.
-  void on_vacancy_change(const void* key, std::function<void()> listener);
   /// Refuses the messages that have waited since `time` or longer. Returns since when the oldest of
   /// the others waits.
   std::optional<time_point> refuse_older(time_point time, const char* cause, std::uint64_t version);
@@ -99,8 +95,6 @@ class stable_handle final : public caf::monitorable_actor {
     std::size_t size_bytes;
   };
 
-  /// Returns true if the message was an exit message that no target should get.
-  [[nodiscard]] bool take_exit(const caf::mailbox_element& message);
   /// Prefers a target that has the message's signature. Returns null if no target lives.
   [[nodiscard]] const target* next_target(const caf::mailbox_element& message);
   void send_to(const target& receiver, caf::mailbox_element_ptr message, caf::execution_unit* unit);
@@ -108,7 +102,6 @@ class stable_handle final : public caf::monitorable_actor {
   [[nodiscard]] caf::mailbox_element_ptr take_oldest();
   /// Returns false, and does nothing, if `version` is out of date.
   bool replace_targets(std::vector<target> targets, const char* refusal, std::uint64_t version);
-  void refuse(const caf::mailbox_element& message, const caf::error& error, const char* cause);
 
   const settings options_;
   /// Sending the waiting messages may release an actor, which may then send to this handle.
@@ -119,8 +112,6 @@ class stable_handle final : public caf::monitorable_actor {
   std::size_t waiting_bytes_ = 0;
   std::uint64_t version_ = 0;
   std::uint64_t targets_version_ = 0;
-  std::map<const void*, std::function<void()>> vacancy_listeners_;
-  bool is_vacant_ = false;
   caf::strong_actor_ptr self_;  // It keeps this actor alive while messages wait.
   const char* refusal_ = nullptr;
   bool is_closed_ = false;

@@ -221,8 +221,10 @@ class server_core {
   static constexpr std::string_view report_nsp = "#report";
   /// Gets the events of `report_nsp` that ask for no ack. Runs on: the service lane.
   std::function<void(const std::string& node, const args_view& values)> on_report;
-  /// Answers an event of `report_nsp` that asks for an ack. Runs on: the service lane.
-  std::function<args(const args_view& values)> on_request;
+  /// Answers an event of `report_nsp` that asks for an ack. Any thread may call `answer`, once.
+  /// Runs on: the service lane.
+  std::function<void(const args_view& values, const std::function<void(const args&)>& answer)>
+      on_request;
   /// Returns the number that other nodes get as the size of any room of `report_nsp` that they
   /// watch.
   /// Runs on: the service lane.

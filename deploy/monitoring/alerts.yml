@@ -170,6 +170,20 @@ groups:
         annotations:
           summary: "More than 5% of the {{ $labels.type }} hooks of {{ $labels.instance }} fail"
           description: "The backend at hook_url is down, slow or answers wrongly. The node's log has the reason."
+      - alert: GossamerActorKeepsFailing
+        expr: sum without (instance, pod) (increase(gossamer_actor_restarts_total[2m])) > 5
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The actors of the {{ $labels.kind }} {{ $labels.name }} keep failing"
+          description: "`gossamer actors` names their nodes, whose logs have the exception. Look for a service that is down."
+      - alert: GossamerActorBacklog
+        expr: min_over_time(gossamer_actor_backlog[5m]) > 100
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.name }} on {{ $labels.instance }} does not keep up"
+          description: "Look for slow handlers in the node's log. Otherwise add actors or nodes."
       - alert: GossamerClockSkew
         expr: gossamer_cluster_clock_skew_seconds > 5
         for: 5m

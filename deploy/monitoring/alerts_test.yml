@@ -211,6 +211,29 @@ tests:
             exp_annotations:
               summary: "More than 5% of the connect hooks of bad fail"
               description: "The backend at hook_url is down, slow or answers wrongly. The node's log has the reason."
+  # The singleton fails on each node in turn. The good pool has one short outage.
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_actor_restarts_total{job="gossamer", instance="a", kind="singleton", name="bad"}', values: 0+10x3 30x3 40+10x3 70x3 80+10x3}
+      - {series: 'gossamer_actor_restarts_total{job="gossamer", instance="b", kind="singleton", name="bad"}', values: 0x3 10+10x3 40x3 50+10x3 80x3}
+      - {series: 'gossamer_actor_restarts_total{job="gossamer", instance="a", kind="pool", name="good"}', values: 0x12 60x7}
+      - {series: 'gossamer_actor_backlog{job="gossamer", instance="a", kind="pool", name="bad"}', values: 0x3 900x16}
+      - {series: 'gossamer_actor_backlog{job="gossamer", instance="a", kind="pool", name="good"}', values: 0x12 900x2 0x4}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerActorKeepsFailing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, kind: singleton, name: bad}
+            exp_annotations:
+              summary: "The actors of the singleton bad keep failing"
+              description: "`gossamer actors` names their nodes, whose logs have the exception. Look for a service that is down."
+      - eval_time: 15m
+        alertname: GossamerActorBacklog
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: a, kind: pool, name: bad}
+            exp_annotations:
+              summary: "The pool bad on a does not keep up"
+              description: "Look for slow handlers in the node's log. Otherwise add actors or nodes."
   # The good node moves shards twice, as in a roll.
   - interval: 1m
     input_series:

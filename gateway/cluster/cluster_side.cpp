@@ -10,6 +10,7 @@
 #include <deque>
 #include <ranges>
 #include <stdexcept>
+#include <unistd.h>
 #include <utility>
 
 namespace gossamer {
@@ -174,6 +175,11 @@ bool cluster_side::has_joined() const {
   if (node_ == nullptr) return true;
   const auto snapshot = view();
   return snapshot != nullptr && snapshot->has_joined;
+}
+
+std::string cluster_side::own_name() const {
+  const auto snapshot = view();
+  return snapshot == nullptr ? std::to_string(::getpid()) : snapshot->members.front().record.name;
 }
 
 bool cluster_side::others_stay() const {

@@ -91,6 +91,8 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] bool others_stay() const;
   /// Returns the latest snapshot of the cluster, or null before the node has started.
   [[nodiscard]] std::shared_ptr<const node::cluster_view> view() const;
+  /// Returns the name of this node, or the id of the process without a cluster.
+  [[nodiscard]] std::string own_name() const;
   /// Returns true while too much waits for another node; see `node::backpressure`.
   [[nodiscard]] bool is_full() const {
     return node_ != nullptr && node_->signals()->pressure.is_full();

@@ -82,27 +82,32 @@ void change_keys(node::socket_network& network, change apply, bool with_all_line
   response.send(network.key_names() + "\n");
 }
 
-/// Answers with the worker that holds the affinity key in the request's body.
-void name_key_holder(const application_hooks& application, const http::routed_request& request,
+/// Answers with the worker that holds the affinity key in the request's body. On a server without a
+/// Node application, the body is the `TYPE/KEY` of an entity.
+void name_key_holder(const inventory& contents, const http::routed_request& request,
                      http::responder& response) {
   constexpr std::size_t key_bytes_max = 1024;
   const std::string& key = request.body();
   if (key.empty() || key.size() > key_bytes_max || !is_utf8(key))
     return response.status(400).send("a key must have 1 to 256 characters, in UTF-8\n");
-  if (!application.find_key) {
-    return response.status(409).send(
-        application.identity.empty()
-            ? "the node belongs to no Node application, so it has no affinity rules\n"
-            : "the application has no affinity rules; GOSSAMER_AFFINITY sets them\n");
-  }
   const bool as_json = request.query("json").has_value();
-  application.find_key(key, [key, as_json, response](const std::string& holder_name) mutable {
+  auto answer = [key, as_json, response](const std::string& holder_name) mutable {
     if (holder_name.empty())
       return response.status(409).send(fmt::format("no worker holds the key {}\n", log_field(key)));
     if (!as_json) return response.send(holder_name + "\n");
     const auto json =
         fmt::format(R"({{"key":{},"holder":{}}})", to_json(key), to_json(holder_name));
     response.json(without_controls(json) + "\n");
+  };
+  if (contents.application->find_key) return contents.application->find_key(key, answer);
+  if (!contents.application->identity.empty()) {
+    return response.status(409).send(
+        "the application has no affinity rules; GOSSAMER_AFFINITY sets them\n");
+  }
+  contents.actors(key, [key, answer, response](const actor_list& owners) mutable {
+    const auto holder = entity_holder(key, owners);
+    if (!holder) return response.status(409).send(holder.error().message);
+    answer(*holder);
   });
 }
 
@@ -162,7 +167,15 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
   routes_.post("/key", [servers](const auto& request, auto& response) {
     const auto all_servers = servers();
     if (all_servers.empty()) return response.status(409).send("the node has no server yet\n");
-    name_key_holder(*all_servers.front().contents.application, request, response);
+    name_key_holder(all_servers.front().contents, request, response);
+  });
+  routes_.get("/actors", [servers](const auto& request, auto& response) {
+    const auto all_servers = servers();
+    if (all_servers.empty()) return response.status(409).send("the node has no server yet\n");
+    all_servers.front().contents.actors(
+        {}, [as_json = request.query("json").has_value(), response](actor_list list) mutable {
+          response.send(actors_text(std::move(list), as_json));
+        });
   });
   routes_.post("/emit", [servers](const auto& request, auto& response) {
     const auto event = from_json<emit_request>(request.body());

@@ -13,10 +13,11 @@
 //     POST /ended             declares the hosts of a JSON array ended; it needs ?yes=1
 //     POST /trace             takes a `trace_filter`, and returns the trace's new lines
 //     POST /emit              sends the event of an `emit_request`
-//     POST /key               names the holder of the affinity key in its body; ?json=1 gives JSON
+//     GET /actors             lists the singletons, pools and entity types; with ?json=1 as JSON
+//     POST /key               names the holder of the key or entity in its body; ?json=1 gives JSON
 //     GET /application        returns the identity of a Node application, or an empty text
 //
-// A server without a cluster has only the last four routes, at a socket whose name ends with
+// A server without a cluster has only the last five routes, at a socket whose name ends with
 // `.single`.
 //
 // Only the user of the process may open the socket. Answers are text. Errors have status 400 or

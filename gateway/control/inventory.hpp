@@ -4,6 +4,7 @@
 // Pure.
 #pragma once
 
+#include "gateway/control/actors_text.hpp"
 #include "gateway/trace/trace_filter.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/node/node_port.hpp"
@@ -79,6 +80,10 @@ struct inventory {
   /// Runs on: the service lane, which is the lane without clients.
   std::function<std::optional<std::string>(const tracing::trace_filter&)> trace{};
   emit_function emit{};
+  /// Lists the singletons, pools and entity types of all nodes. With the `TYPE/KEY` of an entity,
+  /// it lists only the nodes that serve the key, and whether the entity runs there.
+  std::function<void(const std::string& path, const std::function<void(actor_list)>& done)>
+      actors{};
   const application_hooks* application = nullptr;
 };
 inline constexpr milliseconds shed_time{1000};

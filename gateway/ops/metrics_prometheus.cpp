@@ -161,6 +161,22 @@ void collect_lanes(scrape& output, lane_group& lanes) {
       .add(number(faults.count(actor_fault::unavailable)), {{"kind", "unavailable"}});
 }
 
+void collect_actors(scrape& output, const sources& inputs) {
+  auto& running = output.gauge("gossamer_actor_instances",
+                               "Running actors of each singleton, pool and entity type.");
+  auto& backlog = output.gauge(
+      "gossamer_actor_backlog",
+      "Messages that wait for a singleton or pool, and calls that entities have not answered.");
+  auto& restarts = output.counter("gossamer_actor_restarts_total",
+                                  "Restarts of the failed actors of each singleton and pool.");
+  if (!inputs.actors) return;
+  for (const auto& [kind, name, running_count, backlog_count, restart_count] : inputs.actors()) {
+    running.add(number(running_count), {{"kind", kind}, {"name", name}});
+    backlog.add(number(backlog_count), {{"kind", kind}, {"name", name}});
+    restarts.add(number(restart_count), {{"kind", kind}, {"name", name}});
+  }
+}
+
 void collect_slow(scrape& output, lane_group& lanes, bounded_names& names) {
   std::map<std::string, std::uint64_t> by_name;
   by_name[std::string(other_names)] = 0;
@@ -235,6 +251,7 @@ class metrics::collector final : public prometheus::Collectable {
     collect_redis(output, inputs);
     collect_turns(output, inputs.lanes);
     collect_lanes(output, inputs.lanes);
+    collect_actors(output, inputs);
     collect_slow(output, inputs.lanes, handlers_);
     collect_process(output);
     return output.take();

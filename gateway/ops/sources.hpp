@@ -3,6 +3,7 @@
 // Runs on: any thread.
 #pragma once
 
+#include "actors/supervision/actor_figures.hpp"
 #include "actors/table/server_core.hpp"
 #include "gateway/cluster/gap_reporter.hpp"
 #include "gateway/http/server.hpp"
@@ -18,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace gossamer::node {
 struct cluster_view;
@@ -53,6 +55,8 @@ struct sources {
   std::function<std::map<std::string, entity_counts>()> entities{};
   /// Returns the offset of the member whose clock differs most. The function may be unset.
   std::function<duration()> clock_skew{};
+  /// Returns the figures of the singletons, pools and entity types. The function may be unset.
+  std::function<std::vector<detail::actor_figures>()> actors{};
 };
 
 }  // namespace gossamer::ops

@@ -2,34 +2,12 @@
 // that they reconnect to emptier nodes, and reports how many clients it had.
 #include "gateway/server/rebalancer.hpp"
 
-#include "actors/socketio/image.hpp"
+#include "gateway/server/node_answers.hpp"
 #include "runtime/node/node_metadata.hpp"
 
 #include <utility>
 
 namespace gossamer::detail {
-namespace {
-
-constexpr milliseconds answer_time{2000};
-
-// Collects the reports of the other nodes, with an entry for each node that has not answered.
-std::vector<control::node_clients> nodes_in(const cluster::request_outcome& outcome) {
-  std::vector<control::node_clients> nodes;
-  for (const auto& response : outcome.answers) {
-    const auto* const answer = response.parts.empty()
-                                   ? nullptr
-                                   : std::get_if<cluster::server_answer>(&response.parts.front());
-    if (answer == nullptr) continue;
-    const auto node = socketio::args_in(answer->json, {}).get<control::node_clients>(0);
-    if (node) nodes.push_back(*node);
-  }
-  for (const auto& silent_node : outcome.missing) {
-    nodes.push_back({silent_node.name, 0, "it does not answer"});
-  }
-  return nodes;
-}
-
-}  // namespace
 
 control::node_clients rebalancer::shed_own(const control::clients_by_node& shed_counts) {
   const auto gate_lock = gate_.enter();
@@ -52,20 +30,25 @@ bool rebalancer::is_clientless() const {
 }
 
 void rebalancer::serve(server_core& table, control::inventory& commands) {
-  table.on_request = [this](const args_view& arguments) {
+  table.on_request = [this](const args_view& arguments, const auto& answer) {
     const auto shed_counts = arguments.get<control::clients_by_node>(0);
-    return shed_counts && !is_clientless() ? make_args(shed_own(*shed_counts)) : args();
+    answer(shed_counts && !is_clientless() ? make_args(shed_own(*shed_counts)) : args());
   };
   commands.shed = [this](const control::clients_by_node& shed_counts, const auto& done) {
-    auto image = socketio::image_of(server_core::report_nsp, "shed", make_args(shed_counts));
-    (void)cluster_.adapter()->ask(
-        cluster::server_emit_ack{{}, answer_time, std::move(image)}, answer_time,
-        [own_report = shed_own(shed_counts), is_counted = !is_clientless(),
-         done](const cluster::request_outcome& outcome) {
-          auto nodes = nodes_in(outcome);
-          if (is_counted) nodes.push_back(own_report);
-          done(nodes);
-        });
+    ask_other_nodes(*cluster_.adapter(), "shed", make_args(shed_counts),
+                    [own_report = shed_own(shed_counts), is_counted = !is_clientless(),
+                     done](const node_answers& answers) {
+                      std::vector<control::node_clients> nodes;
+                      for (const auto& [name, values] : answers) {
+                        if (!values) {
+                          nodes.push_back({name, 0, "it does not answer"});
+                        } else if (const auto report = values->get<control::node_clients>(0)) {
+                          nodes.push_back(*report);
+                        }
+                      }
+                      if (is_counted) nodes.push_back(own_report);
+                      done(nodes);
+                    });
   };
 }
 

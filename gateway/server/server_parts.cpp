@@ -206,12 +206,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
   cluster->serve_actors(runtime->system(), runtime->lanes(), settings.cluster.handover_time);
   registry.watch_clocks();
   traces = std::make_shared<tracing::trace_service>(
-      core.table(),
-      [this] {
-        const auto view = cluster->view();
-        return view == nullptr ? std::to_string(::getpid()) : view->members.front().record.name;
-      },
-      settings.allow_eio3);
+      core.table(), [this] { return cluster->own_name(); }, settings.allow_eio3);
   traces->start();
   if (settings.store != nullptr)
     registry.open_store(settings, *metrics, [this] { detail::wake(wake_fd); });
@@ -221,6 +216,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
 control::inventory server::parts::inventory() {
   auto commands = control::inventory_of(core.table(), runtime->lanes().size());
   commands.trace = [this](const tracing::trace_filter& filter) { return traces->poll(filter); };
+  commands.actors = std::bind_front(&detail::actor_survey::ask, &survey);
   commands.application = &application;
   return commands;
 }
@@ -286,6 +282,7 @@ void server::parts::enter_cluster() {
   cluster->enter(runtime->lanes(), options, core.table().scope, network);
   auto commands = inventory();
   rebalancing.serve(core.table(), commands);
+  survey.serve(core.table());
   cluster->set_inventory(commands);
   core.enter_cluster(with_redis(cluster->adapter()), cluster->services());
   forwarder = std::make_shared<forwarding::session_forwarder>(
@@ -375,7 +372,8 @@ ops::sources server::parts::ops_sources() {
             }
             return counts;
           },
-          [this] { return registry.clock_skew(); }};
+          [this] { return registry.clock_skew(); },
+          [this] { return survey.own_figures(); }};
 }
 
 transport::engine_stats server::parts::engine_stats() const {

@@ -20,6 +20,7 @@
 #include "gateway/http/server.hpp"
 #include "gateway/ops/metrics.hpp"
 #include "gateway/redis/bridged_adapter.hpp"
+#include "gateway/server/actor_survey.hpp"
 #include "gateway/server/client_assignment.hpp"
 #include "gateway/server/delayed_calls.hpp"
 #include "gateway/server/lifetime_gate.hpp"
@@ -127,6 +128,7 @@ struct server::parts {
   detail::supervisor_notifier notifier{
       settings.notify, core.table(), *cluster, ready, *delayed, [this] { return session_count(); }};
   detail::rebalancer rebalancing{*cluster, ready, gate, engines};
+  const detail::actor_survey survey{*cluster, registry};
 
  private:
   void enter_cluster();

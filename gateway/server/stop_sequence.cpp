@@ -191,6 +191,11 @@ stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::strin
     (void)parts_.end();
     return {.clean = unsaved.empty(), .handlers = unsaved};
   }
+  // An actor whose exclusive handler sleeps would never get to its exit message.
+  for (std::size_t i = 0; i < parts_.runtime->lanes().size(); ++i) {
+    (void)parts_.runtime->lanes().at(i).post(
+        [calls = parts_.delayed](lane& current_lane) { calls->clear_lane(current_lane); });
+  }
   // `end` runs once all lanes have ended. If the program's own actor system keeps the lanes, that
   // is long after this function.
   auto leftover = parts_.runtime->stop(timeout_, [self = owner_] { return self->end(); });

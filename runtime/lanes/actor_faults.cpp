@@ -5,26 +5,10 @@
 
 namespace gossamer {
 
-void actor_faults::set_name(std::uint64_t actor_id, std::string name) {
-  const std::lock_guard lock(mutex_);
-  names_[actor_id] = std::move(name);
-}
-
-void actor_faults::forget_name(std::uint64_t actor_id) {
-  const std::lock_guard lock(mutex_);
-  names_.erase(actor_id);
-}
-
 void actor_faults::report(const logger& log, actor_fault fault, std::string_view actor_name,
                           std::uint64_t actor_id, std::string_view detail) {
   const auto index = static_cast<std::size_t>(fault);
   ++counts_[index];
-  std::string given_name;
-  if (actor_name.starts_with("caf::") || actor_name == "scheduled_actor") {
-    const std::lock_guard lock(mutex_);
-    if (const auto entry = names_.find(actor_id); entry != names_.end())
-      actor_name = given_name = entry->second;
-  }
   // Texts of exceptions often differ only in their numbers.
   std::string subject(detail.substr(0, 32));
   std::erase_if(subject, [](char letter) { return letter >= '0' && letter <= '9'; });

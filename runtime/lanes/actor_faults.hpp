@@ -10,9 +10,6 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <map>
-#include <mutex>
-#include <string>
 #include <string_view>
 
 namespace gossamer {
@@ -25,9 +22,6 @@ class actor_faults {
   /// unavailable. It may be empty.
   void report(const logger& log, actor_fault fault, std::string_view actor_name,
               std::uint64_t actor_id, std::string_view detail);
-  /// Gives an actor the name by which the log calls it in place of one of CAF's classes.
-  void set_name(std::uint64_t actor_id, std::string name);
-  void forget_name(std::uint64_t actor_id);
   [[nodiscard]] std::uint64_t count(actor_fault fault) const noexcept {
     return counts_[static_cast<std::size_t>(fault)];
   }
@@ -35,8 +29,6 @@ class actor_faults {
  private:
   std::array<std::atomic<std::uint64_t>, 4> counts_{};
   log_limiter limiter_;
-  std::mutex mutex_;  // It guards `names_`.
-  std::map<std::uint64_t, std::string> names_;
 };
 
 }  // namespace gossamer

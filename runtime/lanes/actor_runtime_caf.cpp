@@ -66,9 +66,11 @@ void actor_runtime::ask_lean_to_exit() {
   }
 }
 
+// A supervised actor gets its exit message from its supervisor, after the messages in its queue.
 void actor_runtime::ask_others_to_exit(actor_ids& notified_ids) {
-  for (const auto& actor : lane_scheduler::of(*system_)->census().alive()) {
-    if (notified_ids.insert(actor->id()).second) {
+  const actor_census& census = lane_scheduler::of(*system_)->census();
+  for (const auto& actor : census.alive()) {
+    if (!census.is_supervised(actor->id()) && notified_ids.insert(actor->id()).second) {
       caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
     }
   }

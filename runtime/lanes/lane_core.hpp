@@ -92,6 +92,8 @@ struct lane_core {
   void report_exception() noexcept;
   void report_slow(duration elapsed, const handler_name& name) noexcept;
   void report_slow_job(duration elapsed) noexcept;
+  /// Returns the end of a log line that names the running entity, or an empty text. Any thread.
+  [[nodiscard]] std::string entity_phrase() const;
 
   lane& self;
   const std::shared_ptr<const manual_clock> virtual_time;  // Null stands for the steady clock.
@@ -148,6 +150,8 @@ struct lane_core {
   std::vector<std::unique_ptr<delivery>> late_deliveries;
 
   current_handler activity;
+  current_handler entity_type, entity_key;  // See `entity_scope`.
+  std::size_t entity_depth = 0;
   struct frame {
     handler_name name;
     time_point since;

@@ -13,7 +13,6 @@
 #include <caf/scheduled_actor.hpp>
 
 #include <algorithm>
-#include <fmt/format.h>
 
 namespace gossamer {
 namespace {
@@ -35,6 +34,30 @@ constexpr microseconds worthwhile_steal{50};
 constexpr duration patience_min = steal_timer::delay_min;
 constexpr duration patience_max = milliseconds(2);
 
+/// Returns the message that the actor will handle next, or null.
+///
+/// In a *round*, CAF handles six urgent messages and then three ordinary ones. But each batch
+/// begins a new round, which would never get to the ordinary ones. CAF adds to the *deficit* of a
+/// queue, its credit, for each round that passes the queue over. So the deficit of the ordinary
+/// queue counts the batches, and in three of nine the urgent queue gets no credit.
+const caf::mailbox_element* choose_next(caf::scheduled_actor& actor) {
+  constexpr std::size_t ordinary_share = 3;
+  constexpr std::size_t urgent_share = 6;
+  const caf::mailbox_element* const first = actor.peek_at_next_mailbox_element();
+  auto& urgent = actor.get_urgent_queue();
+  auto& ordinary = actor.get_normal_queue();
+  if (ordinary.empty() || !actor.stream_managers().empty()) return first;
+  // CAF can only add to a deficit, so these differences wrap around.
+  const auto set_deficit = [](auto& queue, std::size_t value) {
+    queue.inc_deficit(value - queue.deficit());
+  };
+  const std::size_t place = ordinary.deficit() / ordinary_share % (urgent_share + ordinary_share);
+  set_deficit(ordinary, urgent.empty() ? 0 : place * ordinary_share + 1);
+  if (urgent.empty() || place < urgent_share) return first;
+  set_deficit(urgent, 0 - urgent_share);
+  return ordinary.peek();
+}
+
 /// Returns how many of the actor's next messages have the type of the first, up to `count_max`.
 std::size_t count_alike(caf::scheduled_actor& actor, const message_type& type,
                         std::size_t count_max) {
@@ -43,8 +66,8 @@ std::size_t count_alike(caf::scheduled_actor& actor, const message_type& type,
   auto& queue = actor.get_normal_queue();
   count_max = std::min(count_max, queue.total_task_size());
   std::size_t count = 1;
-  for (caf::mailbox_element* message = queue.peek(); count < count_max; ++count) {
-    message = static_cast<caf::mailbox_element*>(message->next);
+  for (const caf::mailbox_element* message = queue.peek(); count < count_max; ++count) {
+    message = static_cast<const caf::mailbox_element*>(message->next);
     if (message_type::of(message->content()) != type) break;
   }
   return count;
@@ -211,7 +234,7 @@ caf::resumable::resume_result lane_unit::run_actor(caf::scheduled_actor& actor,
   }
   std::size_t size_max = 1;
   for (std::size_t count = 0;;) {
-    const caf::mailbox_element* const next = actor.peek_at_next_mailbox_element();
+    const caf::mailbox_element* const next = choose_next(actor);
     const message_type type = next == nullptr ? message_type{} : message_type::of(next->content());
     running_.set(type);
     const std::size_t size = count_alike(actor, type, size_max);
@@ -246,7 +269,8 @@ caf::resumable::resume_result lane_unit::resume(caf::resumable& job, std::size_t
 void lane_unit::end_after_exception(caf::resumable& job, const char* text) {
   if (job.subtype() != caf::resumable::scheduled_actor) throw;
   auto& actor = static_cast<caf::scheduled_actor&>(job);
-  scheduler_.lanes().faults().report(home_.log(), actor_fault::exception, running_.name(),
+  scheduler_.lanes().faults().report(home_.log(), actor_fault::exception,
+                                     scheduler_.census().name_of(actor.id(), running_.name()),
                                      actor.id(), text);
   if (actor.getf(caf::abstract_actor::is_cleaned_up_flag)) return;
   // The streams end first, because their functions may use the state that `on_exit` destroys.
@@ -256,7 +280,7 @@ void lane_unit::end_after_exception(caf::resumable& job, const char* text) {
   actor.bhvr_stack().cleanup();
 }
 
-const running_actor* lane_unit::running_here() noexcept {
+running_actor* lane_unit::running_here() noexcept {
   lane* const current_lane = lane::current();
   if (current_lane == nullptr || current_lane->core().jobs_owner == nullptr) return nullptr;
   return &static_cast<lane_unit*>(current_lane->core().jobs_owner)->running_;
@@ -265,9 +289,8 @@ const running_actor* lane_unit::running_here() noexcept {
 std::optional<lane_jobs::description> lane_unit::running_job() const {
   const std::uint64_t id = running_.id();
   if (id == 0) return std::nullopt;
-  const std::string type = running_.message().text();
-  return description{running_.name(), id,
-                     type.empty() ? "" : fmt::format(", in a message that begins with {}", type)};
+  return description{scheduler_.census().name_of(id, running_.name()), id,
+                     running_.message().phrase()};
 }
 
 // -- lean actors ----------------------------------------------------------------------------------

@@ -37,7 +37,7 @@ class lane_unit final : public caf::execution_unit, public lane_jobs {
   /// Returns true if the lane runs a job, or has one that waits. Any thread.
   [[nodiscard]] bool has_jobs() const { return is_in_slice_ || !jobs_.empty(); }
   /// Returns the actor of the calling thread's lane, or null outside the lanes. Any thread.
-  [[nodiscard]] static const running_actor* running_here() noexcept;
+  [[nodiscard]] static running_actor* running_here() noexcept;
 
   std::size_t run_slice(lane& current_lane) override;
   [[nodiscard]] bool pending() const override;

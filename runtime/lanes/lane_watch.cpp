@@ -1,5 +1,7 @@
 // Tracks which handler a lane is running, and logs the handlers that are slow or throw.
 #include "runtime/base/check.hpp"
+#include "runtime/base/log_field.hpp"
+#include "runtime/lanes/entity_scope.hpp"
 #include "runtime/lanes/lane_core.hpp"
 
 #include <ctime>
@@ -61,6 +63,24 @@ void lane_core::leave() noexcept {
   activity.set(depth == 0 ? handler_name{} : frames[depth - 1].name);
 }
 
+entity_scope::entity_scope(lane& home, std::string_view type, std::string_view key) noexcept
+    : home_(home) {
+  ++home_.core().entity_depth;
+  home_.core().entity_key.set(handler_name(key));
+  home_.core().entity_type.set(handler_name(type));
+}
+
+entity_scope::~entity_scope() {
+  if (--home_.core().entity_depth == 0) home_.core().entity_type.set({});
+}
+
+std::string lane_core::entity_phrase() const {
+  const handler_name type = entity_type.read().name;
+  if (type.empty()) return {};
+  return ", in the entity " +
+         log_field(fmt::format("{}/{}", type.text(), entity_key.read().name.text()));
+}
+
 // Reports once per turn: the innermost slow handler, or else the turn as a whole.
 void lane_core::report_slow(duration elapsed, const handler_name& name) noexcept {
   if (slow_reported) return;
@@ -71,7 +91,8 @@ void lane_core::report_slow(duration elapsed, const handler_name& name) noexcept
     if (name.empty()) {
       log.warn("{} was blocked for {} ms, outside named handlers", label, in_ms(elapsed));
     } else {
-      log.warn("handler '{}' blocked {} for {} ms", name.text(), label, in_ms(elapsed));
+      log.warn("handler '{}' blocked {} for {} ms{}", name.text(), label, in_ms(elapsed),
+               entity_phrase());
     }
   } catch (...) {  // There is no memory for a log line, but the slow turn is counted.
   }

@@ -33,10 +33,11 @@ std::optional<actor_fault> fault_announced_by(std::string_view piece) {
 class printer_filter final : public caf::monitorable_actor {
  public:
   printer_filter(caf::actor_config& config, caf::actor printer, lane_group* lanes,
-                 running_actor_source running_here)
+                 const actor_census* census, running_actor_source running_here)
       : caf::monitorable_actor(config),
         printer_(std::move(printer)),
         lanes_(*lanes),
+        census_(*census),
         running_here_(running_here) {}
 
   using caf::monitorable_actor::enqueue;
@@ -70,24 +71,26 @@ class printer_filter final : public caf::monitorable_actor {
       detail = whole.pieces.size() > 5 ? whole.pieces.back() : "not a std::exception";
     }
     const bool has_own_name = whole.pieces[3] != "scheduled_actor";
-    lanes_.faults().report(lanes_.options().log, whole.fault,
-                           is_on_lane && !has_own_name ? running->name() : whole.pieces[3],
-                           whole.actor, detail);
+    const std::string name = census_.name_of(
+        whole.actor, is_on_lane && !has_own_name ? running->name() : whole.pieces[3]);
+    lanes_.faults().report(lanes_.options().log, whole.fault, name, whole.actor, detail);
   }
 
   const caf::actor printer_;
   lane_group& lanes_;
+  const actor_census& census_;
   const running_actor_source running_here_;
 };
 
 }  // namespace
 
 caf::actor make_printer_filter(const caf::actor& printer, lane_group& lanes,
-                               running_actor_source running_here) {
+                               const actor_census& census, running_actor_source running_here) {
   caf::actor_system& system = printer.home_system();
   caf::actor_config config;
-  auto filter = caf::make_actor<printer_filter, caf::actor>(
-      system.next_actor_id(), system.node(), &system, config, printer, &lanes, running_here);
+  auto filter =
+      caf::make_actor<printer_filter, caf::actor>(system.next_actor_id(), system.node(), &system,
+                                                  config, printer, &lanes, &census, running_here);
   printer->attach_functor([filter](const caf::error& reason) {
     caf::actor_cast<printer_filter*>(filter)->cleanup(caf::error(reason), nullptr);
   });

@@ -4,6 +4,7 @@
 // stay in place.
 #pragma once
 
+#include "runtime/lanes/actor_census_caf.hpp"
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/running_actor_caf.hpp"
 
@@ -12,10 +13,12 @@
 namespace gossamer {
 
 /// Returns the actor that the calling thread runs, or null outside the lanes.
-using running_actor_source = const running_actor* (*)();
+using running_actor_source = running_actor* (*)();
 
-/// Returns an actor to use in place of `printer`, with which it ends. `lanes` must outlive it.
+/// Returns an actor to use in place of `printer`, with which it ends. `lanes` and `census` must
+/// outlive it.
 [[nodiscard]] caf::actor make_printer_filter(const caf::actor& printer, lane_group& lanes,
+                                             const actor_census& census,
                                              running_actor_source running_here);
 
 }  // namespace gossamer

@@ -30,6 +30,11 @@ std::string message_type::text() const {
   return std::string(name.substr(name.starts_with('@') ? 1 : 0));
 }
 
+std::string message_type::phrase() const {
+  const std::string type = text();
+  return type.empty() ? type : ", in a message that begins with " + type;
+}
+
 // The name of a stateful actor is part of its state, which its first job constructs.
 void running_actor::set(const caf::scheduled_actor& actor) noexcept {
   const char* const name =

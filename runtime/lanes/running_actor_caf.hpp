@@ -25,6 +25,8 @@ struct message_type {
   [[nodiscard]] static message_type of(const caf::type_erased_tuple& content) noexcept;
   /// Returns a text such as `order`, `std::string` or `the atom 'get'`, or an empty text.
   [[nodiscard]] std::string text() const;
+  /// Returns the end of a log line that names the type, or an empty text.
+  [[nodiscard]] std::string phrase() const;
   bool operator==(const message_type&) const = default;
 };
 

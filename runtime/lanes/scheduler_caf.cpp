@@ -1,12 +1,10 @@
 // Replaces CAF's worker threads by lanes, so that actors run on the same threads as their clients.
-// A *lean* actor is one without a mailbox, and the *census* lists the other actors for a stop.
 #include "runtime/lanes/scheduler_caf.hpp"
 
 #include "runtime/lanes/lane_core.hpp"
 #include "runtime/lanes/left_behind.hpp"
 #include "runtime/lanes/printer_filter_caf.hpp"
 
-#include <caf/actor_cast.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/resumable.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -20,41 +18,7 @@ namespace {
 // The deadline if the lanes end with their actor system, without an earlier stop of the runtime.
 constexpr seconds last_deadline{5};
 
-caf::strong_actor_ptr living(const caf::actor_addr& address) {
-  auto handle = caf::actor_cast<caf::strong_actor_ptr>(address);
-  if (handle != nullptr && handle->get()->getf(caf::abstract_actor::is_cleaned_up_flag)) return {};
-  return handle;
-}
-
 }  // namespace
-
-// -- actor_census ---------------------------------------------------------------------------------
-
-// CAF does not count hidden actors, so a stop does not wait for them.
-void actor_census::started(caf::abstract_actor& actor) {
-  if (!actor.getf(caf::abstract_actor::is_registered_flag)) return;
-  const std::lock_guard lock(mutex_);
-  if (actors_.size() >= sweep_at_size_) forget_ended();
-  actors_.push_back(actor.address());
-}
-
-// Removes the actors that have ended, because an address keeps its actor's memory allocated. The
-// next sweep comes when the list has doubled.
-void actor_census::forget_ended() {
-  std::erase_if(actors_, [](const auto& address) { return living(address) == nullptr; });
-  sweep_at_size_ = std::max<std::size_t>(64, 2 * actors_.size());
-}
-
-std::vector<caf::strong_actor_ptr> actor_census::alive() const {
-  std::vector<caf::strong_actor_ptr> actors;
-  const std::lock_guard lock(mutex_);
-  for (const caf::actor_addr& address : actors_) {
-    if (auto handle = living(address)) actors.push_back(std::move(handle));
-  }
-  return actors;
-}
-
-// -- lane_scheduler -------------------------------------------------------------------------------
 
 lane_scheduler::lane_scheduler(caf::actor_system& system, lane_options options)
     : abstract_coordinator(system),
@@ -101,7 +65,7 @@ void lane_scheduler::start() {
   clock_.start();
   abstract_coordinator::start();
   utility_actors_[printer_id] =
-      make_printer_filter(utility_actors_[printer_id], *lanes_, lane_unit::running_here);
+      make_printer_filter(utility_actors_[printer_id], *lanes_, census_, lane_unit::running_here);
 }
 
 lanes_stopped lane_scheduler::stop_lanes(milliseconds deadline) {

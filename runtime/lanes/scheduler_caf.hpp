@@ -6,12 +6,12 @@
 //   have no mailbox (actors_caf.hpp).
 #pragma once
 
+#include "runtime/lanes/actor_census_caf.hpp"
 #include "runtime/lanes/actor_clock_caf.hpp"
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/lane_unit_caf.hpp"
 #include "runtime/lanes/steal_timer.hpp"
 
-#include <caf/actor_addr.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <atomic>
@@ -21,25 +21,6 @@
 #include <vector>
 
 namespace gossamer {
-
-/// Knows which actors are alive. CAF counts its actors but cannot name them, so actors that run on
-/// lanes are noted here when they start. It does not have lean actors,
-/// which their lane knows, nor detached and blocking actors, which no lane sees. Any thread.
-class actor_census {
- public:
-  void started(caf::abstract_actor& actor);
-  /// The living actors, with handles that keep them alive.
-  [[nodiscard]] std::vector<caf::strong_actor_ptr> alive() const;
-
-  std::atomic<std::size_t> lean_alive{0};
-
- private:
-  void forget_ended();
-
-  mutable std::mutex mutex_;
-  std::vector<caf::actor_addr> actors_;
-  std::size_t sweep_at_size_ = 64;  // At this size of `actors_`, ended actors are removed.
-};
 
 class lane_scheduler final : public caf::scheduler::abstract_coordinator {
  public:

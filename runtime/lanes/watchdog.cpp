@@ -39,8 +39,8 @@ void lane_group::watchdog::look_at(lane& target_lane, observation& last, time_po
   } else if (snapshot.name.empty()) {
     target_lane.log().warn("{} is still blocked after {} ms, outside named handlers", label, ms);
   } else {
-    target_lane.log().warn("handler '{}' still blocks {} after {} ms", snapshot.name.text(), label,
-                           ms);
+    target_lane.log().warn("handler '{}' still blocks {} after {} ms{}", snapshot.name.text(),
+                           label, ms, target_lane.core().entity_phrase());
   }
 }
 

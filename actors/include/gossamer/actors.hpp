@@ -32,6 +32,7 @@
 //     });
 #pragma once
 
+#include "gossamer/detail/actor_tasks.hpp"
 #include "gossamer/detail/data_types.hpp"
 #include "gossamer/detail/described_messages.hpp"
 #include "gossamer/detail/format.hpp"
@@ -167,12 +168,15 @@ namespace detail {
 /// `user_shutdown` has not failed, and is not replaced.
 ///
 /// The supervisor ends when its last actor has, when it gives up, or after an exit message, which
-/// its actors get after their other messages. Its monitors then get the reason. Like any actor, it
-/// also ends when no handle and no name holds it.
+/// its actors get after all waiting messages, and after up to 5 s for promised answers. Its
+/// monitors then get the reason. Like any actor, it also ends when no handle and no name holds it.
 ///
-/// A request that an ending actor has taken but not answered fails with `errc::outcome_unknown`.
+/// Messages wait in one queue, so an actor that fails loses none that it has not begun. A request
+/// that an ending actor has taken but not answered fails with `errc::outcome_unknown`. A
+/// `gossamer::request` whose time runs out in the queue is dropped.
 /// Runs on: any thread. The factory runs on a lane, one call at a time, and may throw.
-/// Limits: 65,536 messages wait while no actor runs. Further requests get `errc::link_full`.
+/// Limits: while 65,536 messages or 32 MiB of strings wait, requests get `errc::link_full`. At 16
+/// times as much, messages without an answer are dropped and logged.
 /// Errors: throws std::invalid_argument for a bad option.
 template <class Factory>
 [[nodiscard]] auto supervise(caf::actor_system& system, Factory factory,
@@ -183,6 +187,27 @@ template <class Factory>
   return typed::from(detail::supervise(
       system, std::bind_front(detail::actor_factory<Factory>::erased(std::move(factory)), 0),
       options, typed::signatures));
+}
+
+/// Makes a coroutine that returns a `task<T>` a message handler of the actor `self`. It answers
+/// with the T, or with the value of a `result<T>`, whose error becomes `errc::request_failed`.
+///
+/// After each `co_await` of a gossamer operation the coroutine continues inside the actor, so it
+/// may use the actor's state. Its captures and arguments live as long as it does. An exception ends
+/// the actor, as in any handler. If the actor ends first, the coroutine is destroyed, and the
+/// request fails with `errc::outcome_unknown`.
+///
+/// Until an exclusive handler ends, the actor handles no other message, not even an exit message.
+template <class Handler>
+[[nodiscard]] detail::actor_coroutine<Handler> exclusive(caf::scheduled_actor* self,
+                                                         Handler handler) {
+  return {self, std::make_shared<Handler>(std::move(handler)), /*is_exclusive=*/true};
+}
+/// Works like `exclusive`, but the actor handles other messages while the coroutine waits.
+template <class Handler>
+[[nodiscard]] detail::actor_coroutine<Handler> interleaved(caf::scheduled_actor* self,
+                                                           Handler handler) {
+  return {self, std::make_shared<Handler>(std::move(handler)), /*is_exclusive=*/false};
 }
 
 namespace detail {

@@ -21,6 +21,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stdexcept>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -51,6 +52,11 @@ class resumption {
   turn_taking* turns_ = nullptr;  // Only `lane_` uses this pointer.
   shared_work work_;
 };
+
+/// Runs a function inside an actor, or destroys it if the actor has ended. Runs on: any thread.
+using actor_runner = std::function<void(std::function<void()>)>;
+/// Returns null unless `root` is the outermost coroutine of an actor's handler that is running now.
+[[nodiscard]] actor_runner runner_of(std::coroutine_handle<> root);
 
 /// Holds a waiting coroutine. Unless `resume` or `forget` is called, the destructor destroys the
 /// coroutine and all coroutines that wait for it.
@@ -93,7 +99,7 @@ struct callback_of<void> {
 
 /// Awaits the T that a callback brings. It calls `begin(done)`, and continues when somebody calls
 /// `done(value)`, or `done()` without a T. That call may come at once or later, on any thread; only
-/// the first call counts. A handler's coroutine continues on its lane.
+/// the first call counts. A handler's coroutine continues on its lane, or inside its actor.
 ///
 /// If all copies of `done` are destroyed without a call, the coroutine and all coroutines that wait
 /// for it are destroyed on that lane. If the lane has ended, they are destroyed on the thread that
@@ -114,6 +120,7 @@ class [[nodiscard]] completion {
   bool await_suspend(std::coroutine_handle<Promise> waiting) {
     const auto shared = shared_;  // `*this` may be destroyed before this function returns.
     auto begin = std::move(begin_);
+    shared->actor = detail::runner_of(detail::root_of(waiting));
     {
       const auto shared_promise = std::make_shared<promise>(shared);
       begin([shared_promise](auto&&... value) {
@@ -138,7 +145,11 @@ class [[nodiscard]] completion {
     /// Lets `forget` reach the coroutine also after `waiting` has been passed to the lane.
     std::weak_ptr<detail::suspended_coroutine> resumed_later;
     const detail::resumption home;
+    detail::actor_runner actor;  // If set, it takes the place of `home`.
 
+    void run(std::function<void()> proceed) const {
+      actor ? actor(std::move(proceed)) : home.run(std::move(proceed));
+    }
     void deliver(stored delivered) {
       std::shared_ptr<detail::suspended_coroutine> coroutine;
       {
@@ -147,7 +158,7 @@ class [[nodiscard]] completion {
         value.emplace(std::move(delivered));
         coroutine = std::move(waiting);
       }
-      if (coroutine) home.run([coroutine = std::move(coroutine)] { coroutine->resume(); });
+      if (coroutine) run([coroutine = std::move(coroutine)] { coroutine->resume(); });
     }
     // Keeps the coroutine until the value arrives. Returns false if the value is already there, so
     // that the coroutine goes on. Destroys the coroutine if no callback is left to resume it.
@@ -178,7 +189,7 @@ class [[nodiscard]] completion {
         abandoned = true;
         coroutine = std::move(waiting);
       }
-      if (coroutine) home.run([last = std::move(coroutine)]() mutable { last = nullptr; });
+      if (coroutine) run([last = std::move(coroutine)]() mutable { last = nullptr; });
     }
   };
   // All copies of the callback share this object, so its destructor notices when none is left.
@@ -197,6 +208,7 @@ class [[nodiscard]] completion {
 /// `co_await switch_to(target)` continues as a handler of that socket: on its lane, where the
 /// socket's methods marked *lane* work. The result is false if the socket is gone; the coroutine
 /// may then stay on its present thread.
+/// Errors: throws std::logic_error in the handler of an actor, which must stay inside its actor.
 class [[nodiscard]] switch_to {
  public:
   explicit switch_to(const socket& target) : target_(target.ref()) {}
@@ -213,6 +225,8 @@ class [[nodiscard]] switch_to {
   }
   template <class Promise>
   void await_suspend(std::coroutine_handle<Promise> waiting) {
+    if (detail::runner_of(detail::root_of(waiting)))
+      throw std::logic_error("gossamer: an actor's handler cannot switch_to a socket");
     auto coroutine =
         std::make_shared<detail::suspended_coroutine>(waiting, detail::root_of(waiting));
     suspended_ = coroutine;

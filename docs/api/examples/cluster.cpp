@@ -250,6 +250,35 @@ TEST_F(ApiStableHandles, FirstActor) {
       .receive([](int fare) { EXPECT_EQ(fare, 450); }, [](const caf::error&) { FAIL(); });
 }
 
+int read_fare(int km) {
+  return 300 + 150 * km;
+}
+
+TEST_F(ApiStableHandles, AwaitingActors) {
+  // example: exclusive
+  const auto cashier = [&io = io](caf::event_based_actor* self) -> caf::behavior {
+    return {gossamer::exclusive(self, [&io, sum = 0](int km) mutable -> gossamer::task<int> {
+      const int fare = co_await io.blocking([km] { return read_fare(km); });
+      co_return sum += fare;
+    })};
+  };
+  // end
+  const caf::actor cashiers = io.system().spawn(cashier);
+  // example: interleaved
+  const auto broker = [&io = io, cashiers](caf::event_based_actor* self) -> caf::behavior {
+    return {gossamer::interleaved(self, [&io, cashiers](int km) {
+      return gossamer::request(io.sockets(), cashiers, 1min, km).as<int>();
+    })};
+  };
+  // end
+  const caf::actor target = io.system().spawn(broker);
+  caf::scoped_actor self(io.system());
+  for (const int expected : {450, 900}) {
+    self->request(target, 1min, 1)
+        .receive([=](int sum) { EXPECT_EQ(sum, expected); }, [](const caf::error&) { FAIL(); });
+  }
+}
+
 TEST_F(ApiStableHandles, Supervisor) {
   // example: supervise, supervisor_options::name, supervisor_options::count
   const auto make_pricer = [&io = io] { return io.system().spawn(pricer); };

@@ -1,5 +1,5 @@
-// `gossamer key` asks any worker of a Node application, at its Unix control socket, which worker
-// holds a key.
+// `gossamer key` asks any node, at its Unix control socket, which node runs an entity, or which
+// worker of a Node application holds a key.
 #include "gateway/program/cli/key_command.hpp"
 
 #include "gateway/program/cli/arguments.hpp"
@@ -11,7 +11,7 @@ namespace gossamer::cli {
 
 std::optional<int> run_key_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "key") return std::nullopt;
-  CLI::App app("Names the worker of a Node.js application that holds a key of affinity.",
+  CLI::App app("Names the node of an entity, or the Node.js worker that holds a key of affinity.",
                "gossamer key");
   node_request request{.node = "",
                        .method = "POST",
@@ -20,7 +20,8 @@ std::optional<int> run_key_command(int argc, char** argv) {
                        .needs_one_application = true,
                        .is_for_current_folder = true};
   bool as_json = false;
-  app.add_option("key", request.body, "the key; put -- before one that begins with -")->required();
+  app.add_option("key", request.body, "the key, or TYPE/KEY; put -- before one that begins with -")
+      ->required();
   app.add_flag("--json", as_json, "for programs");
   app.add_option("--node", request.node,
                  "the node to ask; otherwise one of this folder's application");

@@ -1,5 +1,6 @@
-// `gossamer key`: names the worker of a Node application that holds a key of affinity.
+// `gossamer key`: names the node of an entity, or the Node.js worker that holds a key of affinity.
 //
+//     gossamer key wallet/ada
 //     gossamer key game:7
 #pragma once
 

@@ -138,8 +138,10 @@ command_set::command_set() {
   auto* members = add("members", "who is in the cluster");
   members->add_flag("--watch", is_watching_, "print again each second");
   explain_ = add("explain", "which nodes get a broadcast, or whose a session is");
-  for (auto* command : {members, add("counts", "how many sockets there are, by namespace"),
-                        add("rooms", "the largest rooms of the node"), explain_}) {
+  for (auto* command :
+       {members, add("counts", "how many sockets there are, by namespace"),
+        add("rooms", "the largest rooms of the node"),
+        add("actors", "the singletons, pools and entity types of all nodes"), explain_}) {
     command->add_flag("--json", prints_json_, "for programs");
   }
   explain_->require_subcommand(1);
@@ -207,6 +209,7 @@ int command_set::run() {
   }
   request_.is_for_current_folder = true;
   if (ended_->parsed()) return declare_ended();
+  request_.allows_single = app.got_subcommand("actors");
   request_.target =
       "/" + app.get_subcommands().front()->get_name() + (prints_json_ ? "?json=1" : "");
   return is_watching_ ? watch(request_) : print(request_);

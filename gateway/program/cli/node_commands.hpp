@@ -3,6 +3,7 @@
 //     gossamer members [--json] [--watch]             who is in the cluster
 //     gossamer counts [--json]                        sockets by namespace
 //     gossamer rooms [--json]                         the largest rooms of the node
+//     gossamer actors [--json]                        singletons, pools and entity types
 //     gossamer explain emit --nsp / --to ROOM         which nodes get such a broadcast, and why
 //     gossamer explain sid SID                        whose session that is
 //     gossamer rebalance [--rate N]                   moves clients to emptier nodes

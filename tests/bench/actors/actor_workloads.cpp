@@ -16,6 +16,7 @@
 #include <gossamer/cluster.hpp>
 #include <gossamer/server.hpp>
 #include <map>
+#include <memory>
 #include <string>
 #include <thread>
 #include <unistd.h>
@@ -127,6 +128,28 @@ caf::behavior pool(self_type* self, const trial& run) {
   }};
 }
 
+// Keeps `window` requests open, so that they queue up before the partner.
+template <class Job>
+caf::behavior bursts(self_type* self, const trial& run) {
+  self->send(self, 0);
+  return {[=](int done) {
+    if (done == run.count) return run.finish(self);
+    const auto open_count = std::make_shared<int>(window);
+    const auto on_answer = [=](typename Job::answer) {
+      if (--*open_count == 0) self->send(self, done + window);
+    };
+    for (int i = 0; i < window; ++i) self->request(run.partner, 10s, Job::value).then(on_answer);
+  }};
+}
+struct empty_job {
+  using answer = int;
+  static constexpr int value = 1;
+};
+struct short_job {
+  using answer = caf::ok_atom;
+  static constexpr double value = 20;  // microseconds
+};
+
 // One actor has two seconds of work. Reports how late another one answers, at worst.
 caf::behavior wait_beside_backlog(self_type* self, const trial& run) {
   const caf::actor overloaded = self->spawn(worker);
@@ -155,6 +178,10 @@ struct workload {
       {"spawn", {spawns, 200'000}},
       {"pool", {pool<caf::no_spawn_options, 250>, 6000}},
       {"backlog", {wait_beside_backlog, 1}},
+      {"supervised-request", {requests, 200'000}},
+      {"supervised-burst", {bursts<empty_job>, 200'000}},
+      {"supervised-jobs", {bursts<short_job>, 50'000}},
+      {"supervised-stream", {stream, 1'000'000}},
       {"remote-round-trip", {round_trips, 10'000}},
       {"direct", {requests, 10'000}},
       {"singleton", {requests, 10'000}},
@@ -171,7 +198,11 @@ struct workload {
                  [&](const caf::error& error) { end_with(system.render(error), 1); });
     return total_us;
   };
-  const trial run{far_worker ? far_worker : system.spawn(worker), caf::actor(self), count};
+  const auto make_worker = [&system] { return system.spawn(worker); };
+  caf::actor partner = far_worker;
+  if (name.starts_with("supervised-"))
+    partner = gossamer::supervise(system, make_worker, {.count = pool_size});
+  const trial run{partner ? partner : make_worker(), caf::actor(self), count};
   const double cpu_before_us = read_cpu_us();
   const double began_us = microseconds_on(CLOCK_MONOTONIC);
   const caf::actor first = system.spawn(first_actor, run);

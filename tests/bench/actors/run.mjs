@@ -22,10 +22,12 @@ const workloads = [
   { key: 'remote-round-trip', title: 'a round trip between nodes' },
   { key: 'remote-stream', title: 'a message in a stream between nodes' },
   { key: 'handles', title: 'a request between nodes through a stable handle' },
+  { key: 'supervised', title: 'a message for a supervised pool' },
   { key: 'echo', title: 'a client\'s echo beside a pool' },
 ];
 const pools = { idle: 'no pool', busy: 'a pool on the lanes', detached: 'a pool of detached actors' };
 const handles = { direct: 'the actor itself', singleton: '`singleton`', 'any-of': '`any_of` and a supervisor' };
+const supervised = { request: 'a single request', burst: 'a request in a burst', jobs: 'a job of 20 µs', stream: 'a text in a stream' };
 const echo_count = 200;
 
 const settings = startBenchmark({
@@ -99,7 +101,9 @@ async function comparedRow({ key, title }) {
 
 const chosen = choose(workloads, settings.operands, 'workload');
 const rows = [];
-for (const workload of chosen.filter(({ key }) => !['echo', 'handles'].includes(key))) rows.push(await comparedRow(workload));
+for (const workload of chosen.filter(({ key }) => !['echo', 'handles', 'supervised'].includes(key))) {
+  rows.push(await comparedRow(workload));
+}
 const head = ['µs, clock / CPU', 'gossamer', 'CAF', 'Erlang', 'to CAF', 'to Erlang'];
 if (rows.length > 0) console.log(`${markdownTable(head, rows)}\n`);
 if (chosen.some(({ key }) => key === 'handles')) {
@@ -111,6 +115,12 @@ if (chosen.some(({ key }) => key === 'handles')) {
       title, figures.map((series) => threeDigits(median(series[i]))).join(' / '),
       figures.map((series) => median(pairedRatios(series[i], series[0])).toFixed(2)).join(' / '),
     ]))}\n`);
+}
+if (chosen.some(({ key }) => key === 'supervised')) {
+  const results = await interleave(Object.keys(supervised), settings, (name) => costsOf('gossamer', `supervised-${name}`));
+  console.log(`${markdownTable(['for a supervised pool', 'µs, clock / CPU'], Object.values(supervised).map((title, i) => [
+    title, ['clock_us', 'cpu_us'].map((figure) => threeDigits(median(results[i].map((run) => run[figure])))).join(' / '),
+  ]))}\n`);
 }
 if (chosen.some(({ key }) => key === 'echo')) {
   const results = await interleave(Object.keys(pools), settings, (pool) => withServer('gossamer', pool, echoTimes));

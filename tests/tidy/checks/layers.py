@@ -117,7 +117,8 @@ PART_OF = {"beast/zlib": "beast", "digest": "openssl", "files": "thread"}
 # The only public headers that bring one of these libraries to the program that includes them. Otherwise, files that include CAF have
 # _caf in their name.
 BRINGS = {"actors/include/gossamer/actors.hpp": "caf", "actors/include/gossamer/detail/typed_actors.hpp": "caf",
-          "actors/include/gossamer/detail/described_messages.hpp": "caf", "actors/include/gossamer/asio.hpp": "asio"}
+          "actors/include/gossamer/detail/described_messages.hpp": "caf", "actors/include/gossamer/asio.hpp": "asio",
+          "actors/include/gossamer/detail/actor_tasks.hpp": "caf"}
 # A unit is a header with its sources. Units of one folder may stand on each other in a circle of so many.
 RING_MAX = 3
 RINGS = {

@@ -40,8 +40,9 @@ TEST_F(Metrics, AreValidForPrometheus) {
     EXPECT_FALSE(one.help.empty()) << name;
     EXPECT_FALSE(one.type.empty()) << name;
     EXPECT_EQ(one.samples == 0,
-              name.starts_with("gossamer_entit"))
-        << name;  // this server has no type
+              name.starts_with("gossamer_entit") ||
+                  (name.starts_with("gossamer_actor_") && name != "gossamer_actor_faults_total"))
+        << name;  // this server has no entity type and no supervisor
     EXPECT_TRUE(name.starts_with("gossamer_") || name.starts_with("process_")) << name;
   }
   EXPECT_THAT(answer.body, HasSubstr("gossamer_build_info{version=\"0."));

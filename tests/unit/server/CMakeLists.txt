@@ -11,3 +11,8 @@ gossamer_test(server_test
 set_target_properties(server_test PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
 gossamer_test(as_in_caf_test as_in_caf_test.cpp sockets_and_actors_caf_test.cpp answer_wait_test.cpp
   LIBS gossamer_gateway OpenSSL::SSL LABEL actor TIER extended)
+if(TARGET gossamer_config)
+  gossamer_test(pools_test pools_caf_test.cpp ../ops/exposition.cpp LIBS gossamer_config OpenSSL::SSL LABEL gateway TIER extended)
+else()
+  gossamer_skipped(pools_test "needs GOSSAMER_PROGRAM" TIER extended)
+endif()

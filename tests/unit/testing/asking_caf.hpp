@@ -21,9 +21,10 @@ using lines = std::vector<std::string>;
 using reply = std::shared_ptr<const std::string>;
 
 template <class Handle>
-reply send_request(server& io, const Handle& target, const std::string& command) {
+reply send_request(server& io, const Handle& target, const std::string& command,
+                   std::chrono::milliseconds timeout = std::chrono::hours(1)) {
   const auto text = std::make_shared<std::string>("open");
-  gossamer::request(io.sockets(), target, std::chrono::hours(1), command)
+  gossamer::request(io.sockets(), target, timeout, command)
       .then([text](result<std::string> answer) {
         *text = answer ? *answer : failure(answer.error()).code;
       });
