@@ -101,7 +101,7 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
       exchange_(settings.messages),
       selector_(swim_, directory_, exchange_, settings.routing,
                 settings.messages.link.silent_after()),
-      votes_(*this, vote_settings(settings), settings.membership.wall_microseconds, now),
+      votes_(swim_, exchange_, vote_settings(settings), settings.membership.wall_microseconds, now),
       services_(*this, settings.members_min, settings.messages.link.silence_max),
       removals_([this](const node_id& id) {
         return id == self().id || exchange_.state_of(id) == cluster::link_state::working;
@@ -172,18 +172,9 @@ void node_core::say_goodbye_if_due(time_point now) {
   services_.members_changed();
 }
 
-void node_core::send_packet(const node_id& peer_id, std::string packet) {
-  const auto* const peer = swim_.find(peer_id);
-  if (peer == nullptr || !peer->is_live()) return;
-  membership::actions orders;
-  orders.reliables.push_back({peer->record.endpoint, std::move(packet)});
-  transport_.transmit(orders);
-}
-
 void node_core::receive_packet(time_point now, const address& source, std::string_view packet,
                                membership::channel channel) {
-  if (channel == membership::channel::link && packet.starts_with(node_votes::packet_mark))
-    return votes_.receive_packet(packet, now);
+  if (packet.starts_with(node_votes::packet_mark)) return votes_.receive_packet(packet, now);
   execute(now, swim_.receive(now, source, packet, channel));
 }
 
@@ -688,6 +679,8 @@ void node_core::settle(time_point now) {
     services_.settle(now);
   } while (exchange_.wake() <= now);
   confirmations_.finish(now);
+  if (const auto orders = votes_.take_packets(); !orders.reliables.empty())
+    transport_.transmit(orders);
   if (const auto unsaved = votes_.take_unsaved()) transport_.save(*unsaved);
   for (const node_id& source : removals_.take_missed(now, gaps_.sessions_since()))
     listener_.on_missed_removals(source);

@@ -135,9 +135,6 @@ class node_core {
   /// Telling them delays the goodbye by three rounds of gossip.
   void leave(time_point now);
 
-  /// Sends a packet over the link to a living member, apart from all messages. It may be lost.
-  void send_packet(const node_id& peer_id, std::string packet);
-
   // What arrives.
   void receive_packet(time_point now, const membership::address& source, std::string_view packet,
                       membership::channel channel);

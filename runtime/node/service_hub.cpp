@@ -197,7 +197,8 @@ void service_hub::refresh(time_point now) {
   now_ = now;
   update_unreachable(now);
   update_quorum();
-  if (core_.votes().settle(is_stale_, now)) follow_votes();
+  if (is_stale_) core_.votes().follow_members(has_joined_, core_.taken_over(), now);
+  if (core_.votes().settle(now)) follow_votes();
   if (!std::exchange(is_stale_, false) && !awaits_lists_) return;
   follow_members();
   for (auto& [name, offer] : own_services_) {
