@@ -54,7 +54,9 @@ describe('hello', () => {
   it('refuses bad names', async () => {
     const socket = await connect();
     const sentence = 'a name has 1 to 24 characters';
-    for (const name of ['', '  \t', 'x'.repeat(25), 'a\nb', '\u007f', '\ud800']) await bad('bad_name', sentence, socket, 'hello', name);
+    for (const name of ['', '  \t', 'x'.repeat(25)]) await bad('bad_name', sentence, socket, 'hello', name);
+    for (const name of ['a\nb', '\u007f']) await bad('bad_name', 'a name cannot have control characters', socket, 'hello', name);
+    await bad('bad_name', 'a name cannot have half of a surrogate pair', socket, 'hello', '\ud800');
     for (const name of [1, null, {}, ['x'], true]) await bad('bad_request', 'bad request', socket, 'hello', name);
     await bad('bad_request', 'bad request', socket, 'hello');
     await good(socket, 'hello', '\u{1F600}'.repeat(24));
@@ -125,7 +127,8 @@ describe('rooms', () => {
 
   it('are refused with bad names', async () => {
     const a = await person();
-    for (const room of ['', ' ', 'x'.repeat(33), 'a\tb']) await bad('bad_room', 'a room has 1 to 32 characters', a, 'join', room);
+    for (const room of ['', ' ', 'x'.repeat(33)]) await bad('bad_room', 'a room has 1 to 32 characters', a, 'join', room);
+    await bad('bad_room', 'a room cannot have control characters', a, 'join', 'a\tb');
     await bad('bad_request', 'bad request', a, 'join', 7);
     await bad('not_in_room', 'join the room first', a, 'leave', unique('none'));
   });
@@ -149,6 +152,14 @@ describe('messages', () => {
     assert.ok(!c.log.some(([name]) => name === 'message'));
   });
 
+  it('are kept once for each nonce, whichever socket repeats them', async () => {
+    const room = unique('room');
+    const [a, b] = [await person(undefined, room), await person(undefined, room)];
+    const { message } = await good(a, 'message', room, 'once', 'the nonce of the message');
+    await bad('already_sent', 'this message has been sent already', b, 'message', room, 'once', 'the nonce of the message');
+    assert.deepEqual((await good(b, 'join', room)).history, [message]);
+  });
+
   it('are remembered, the last 50', async () => {
     const room = unique('room');
     const speakers = [];
@@ -161,7 +172,10 @@ describe('messages', () => {
   it('are refused when bad', async () => {
     const room = unique('room');
     const a = await person(undefined, room);
-    for (const text of ['', ' \n', 'x'.repeat(2001), 'a\u0000', '\udc00']) await bad('bad_text', 'a message has 1 to 2000 characters', a, 'message', room, text);
+    for (const text of ['', ' \n', 'x'.repeat(2001)]) await bad('bad_text', 'a message has 1 to 2000 characters', a, 'message', room, text);
+    await bad('bad_text', 'a message cannot have control characters', a, 'message', room, 'a\u0000');
+    await bad('bad_text', 'a message cannot have half of a surrogate pair', a, 'message', room, '\udc00');
+    for (const nonce of [7, 'x'.repeat(15), 'x'.repeat(65)]) await bad('bad_request', 'bad request', a, 'message', room, 'text', nonce);
     await bad('bad_request', 'bad request', a, 'message', room);
     await bad('bad_request', 'bad request', a, 'message', room, 5);
     await bad('not_in_room', 'join the room first', a, 'message', unique('none'), 'x');

@@ -42,11 +42,12 @@ describe('the chat with a store', () => {
   it('lets only the author change a message, with or without a key', async () => {
     const strangers = [await enter('the secret of a stranger'), await enter()];
     for (const author of [await enter(key), await enter()]) {
-      const { position } = await say(author, 'mine');
+      const { id, position } = await say(author, 'mine');
       for (const stranger of [...strangers, await enter(author.id)]) {
         await refused('not_yours', stranger, 'edit', room, position, 'yours');
         await refused('not_yours', stranger, 'delete', room, position);
       }
+      assert.deepEqual([(await good(author, 'join', room)).own, (await good(strangers[0], 'join', room)).own], [[id], []]);
       await good(author, 'delete', room, position);
     }
   });

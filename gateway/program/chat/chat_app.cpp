@@ -37,9 +37,14 @@ std::string digest_of_key(const std::string& key) {
 gossamer::outcome<std::string> room_of(const gossamer::args& given) {
   const auto text = given.get<std::string>(0);
   if (!text) return bad_request();
-  auto room = cleaned(*text, room_max);
-  if (!room) return bad_room();
-  return {boost::system::in_place_value, std::move(*room)};
+  return cleaned(*text, room_rule);
+}
+
+// Returns nothing unless the argument is a text that can be a key or a nonce.
+std::optional<std::string> key_at(const gossamer::args& given, std::size_t index) {
+  const auto key = given.get<std::string>(index);
+  if (!key || key->size() < key_bytes_min || key->size() > key_bytes_max) return std::nullopt;
+  return *key;
 }
 
 bool said_too_much(std::deque<steady_clock::time_point>& times, steady_clock::time_point now) {
@@ -91,12 +96,11 @@ chat_app::chat_app(gossamer::server& io)
 chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& given) {
   const auto text = given.get<std::string>(0);
   if (!text) return bad_request();
-  const auto key = given.get<std::string>(1);
+  const auto key = key_at(given, 1);
   const bool has_key = io_.has_store() && given.size() > 1;
-  if (has_key && (!key || key->size() < key_bytes_min || key->size() > key_bytes_max))
-    return bad_request();
-  const auto name = cleaned(*text, name_max);
-  if (!name) return bad_name();
+  if (has_key && !key) return bad_request();
+  const auto name = cleaned(*text, name_rule);
+  if (!name) return name.error();
 
   auto& state = state_of(who);
   const person me{std::string(who.id()), *name};
@@ -135,12 +139,13 @@ gossamer::task<chat_app::outcome<join_answer>> chat_app::join(socket who, args g
     who.to(members_of(*room)).emit("person-joined", *room, state.me);
     rooms_changed();
   }
-  auto following = messages_.follow(who, *room);
+  auto following = messages_.follow(who, *room, state.author());
   auto said = co_await following;
   if (!said) co_return said.error();
   join_answer answer = hall_.with([&](const hall& all) { return all.about(*room); });
   answer.history = std::move(said->history);
   answer.earlier = said->earlier;
+  answer.own = std::move(said->own);
   co_return answer;
 }
 
@@ -168,18 +173,20 @@ gossamer::task<chat_app::outcome<message_answer>> chat_app::say(socket who, args
   auto& state = state_of(who);
   if (state.me.name.empty()) co_return no_name();
   const auto text = given.get<std::string>(1);
+  const auto nonce = key_at(given, 2);
   const auto room = room_of(given);
-  if (!text) co_return bad_request();
+  if (!text || (given.size() > 2 && !nonce)) co_return bad_request();
   if (!room) co_return room.error();
-  const auto clean = cleaned(*text, text_max, text_kind::with_lines);
-  if (!clean) co_return bad_text();
+  const auto clean = cleaned(*text, message_rule);
+  if (!clean) co_return clean.error();
   if (!state.rooms.contains(*room)) co_return not_in_room();
   const auto now = steady_clock::now();
   if (said_too_much(state.messages, now)) co_return too_fast();
 
   state.messages.push_back(now);
   end_typing(who, *room);
-  auto saying = messages_.say(who, {0, *room, state.me, *clean, wall_clock()}, state.author());
+  auto saying =
+      messages_.say(who, {0, *room, state.me, *clean, wall_clock()}, state.author(), nonce);
   const auto said = co_await saying;
   if (!said) co_return said.error();
   co_return message_answer{true, *said};
@@ -195,7 +202,7 @@ gossamer::task<chat_app::outcome<page_answer>> chat_app::earlier(socket who, arg
   if (!state.rooms.contains(*room)) co_return not_in_room();
   if (said_too_much(state.reads, steady_clock::now())) co_return too_fast();
   state.reads.push_back(steady_clock::now());
-  auto reading = messages_.earlier(*room, *position);
+  auto reading = messages_.earlier(*room, *position, state.author());
   co_return co_await reading;
 }
 
@@ -208,8 +215,8 @@ gossamer::task<chat_app::outcome<message_answer>> chat_app::change(socket who, a
   const auto room = room_of(given);
   if (!position || (!text && !deletes)) co_return bad_request();
   if (!room) co_return room.error();
-  const auto clean = deletes ? std::string() : cleaned(*text, text_max, text_kind::with_lines);
-  if (!clean) co_return bad_text();
+  const auto clean = deletes ? outcome<std::string>() : cleaned(*text, message_rule);
+  if (!clean) co_return clean.error();
   if (!state.rooms.contains(*room)) co_return not_in_room();
   if (said_too_much(state.messages, steady_clock::now())) co_return too_fast();
   state.messages.push_back(steady_clock::now());

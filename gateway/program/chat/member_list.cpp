@@ -13,10 +13,11 @@ namespace chat {
 
 struct listed_member {
   std::string name;
+  std::string id;  // It is new after a restart, which may be over between two requests.
   std::string state;
   bool here = false;
 };
-BOOST_DESCRIBE_STRUCT(listed_member, (), (name, state, here))
+BOOST_DESCRIBE_STRUCT(listed_member, (), (name, id, state, here))
 
 struct member_list {
   bool ok = true;
@@ -28,6 +29,7 @@ namespace {
 
 /// A supervisor restarts a node so fast that a visitor would otherwise miss its end.
 constexpr std::chrono::seconds ended_member_time{10};
+constexpr std::size_t id_digits = 8;
 
 /// `members` begins with this node.
 member_list list_of(const std::vector<gossamer::member>& members,
@@ -44,7 +46,8 @@ member_list list_of(const std::vector<gossamer::member>& members,
     if (has_ended && now - member.since > ended_member_time) continue;
     // A supervisor may append the node's address to its name.
     list.nodes.push_back({member.name.substr(0, member.name.find('@')),
-                          std::string(text(member.state)), &member == members.data()});
+                          member.id.substr(0, id_digits), std::string(text(member.state)),
+                          &member == members.data()});
   }
   std::ranges::stable_sort(list.nodes, {}, &listed_member::name);
   return list;

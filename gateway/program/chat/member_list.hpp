@@ -1,5 +1,5 @@
 // Answers the chat's event `nodes`, with which the page shows the cluster. Everybody may ask, so
-// the answer has only names and states.
+// the answer has no addresses, and only the beginning of each id.
 //
 // Runs on: any thread.
 #pragma once

@@ -28,10 +28,16 @@ std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) 
   return message_in(entry).transform([](const message& post) { return gossamer::make_args(post); });
 }
 
-page_answer messages_in(const gossamer::history_page& page, bool has_store) {
+page_answer messages_in(const gossamer::history_page& page, bool has_store,
+                        const std::string& key) {
   page_answer answer;
+  if (has_store) answer.own.emplace();
   for (const auto& entry : page.entries) {
-    if (auto post = message_in(entry)) answer.history.push_back(std::move(*post));
+    auto post = message_in(entry);
+    if (!post) continue;
+    const auto author = entry.arguments.get<std::string>(1);
+    if (answer.own && author && *author == key) answer.own->push_back(post->id);
+    answer.history.push_back(std::move(*post));
   }
   std::ranges::stable_sort(answer.history, {}, &message::id);
   if (has_store && page.entries.size() == history_max)
@@ -41,6 +47,8 @@ page_answer messages_in(const gossamer::history_page& page, bool has_store) {
 
 gossamer::failure in_chat_words(const gossamer::failure& error) {
   if (error.code == "bad_position") return bad_request();
+  // A repeated message has another time, so the history takes it for another entry.
+  if (error.code == "key_reused") return already_sent();
   return error.code == "already_replaced" || error.code == "not_found" ? not_found() : error;
 }
 
@@ -54,7 +62,8 @@ transcript::transcript(gossamer::server& io)
                  .arguments_for_clients = for_clients}) {}
 
 gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::socket client,
-                                                                  std::string room) const {
+                                                                  std::string room,
+                                                                  std::string key) const {
   client.join(with_history);
   const gossamer::history_room log = past_.of(readers_of(room));
   const auto page = co_await log.last(history_max);
@@ -65,15 +74,16 @@ gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::sock
     if (page && !keeps_position) (void)log.replay_since(client, page->position);
   }
   if (!page) co_return page.error();
-  co_return messages_in(*page, io_.has_store());
+  co_return messages_in(*page, io_.has_store(), key);
 }
 
 gossamer::task<gossamer::outcome<page_answer>> transcript::earlier(std::string room,
-                                                                   std::string position) const {
+                                                                   std::string position,
+                                                                   std::string key) const {
   if (!io_.has_store()) co_return needs_store();
   const auto page = co_await past_.of(readers_of(room)).before(position, history_max);
   if (!page) co_return in_chat_words(page.error());
-  co_return messages_in(*page, /*has_store=*/true);
+  co_return messages_in(*page, /*has_store=*/true, key);
 }
 
 gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket client,
@@ -107,12 +117,14 @@ void transcript::unfollow(const gossamer::socket& client, const std::string& roo
 }
 
 gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket client, message post,
-                                                           std::string key) const {
-  const auto log = past_.of(readers_of(post.room)).except(client);
+                                                           std::string key,
+                                                           std::optional<std::string> nonce) const {
+  auto log = past_.of(readers_of(post.room)).except(client);
+  if (nonce) log = log.key(*nonce);
   auto publishing = io_.has_store() ? log.publish(message_event.name, post, key)
                                     : log.publish(message_event, post);
   const auto stored = co_await publishing;
-  if (!stored) co_return stored.error();
+  if (!stored) co_return in_chat_words(stored.error());
   post.id = static_cast<std::int64_t>(stored->number);
   if (io_.has_store()) post.position = stored->position;
   co_return post;

@@ -1,5 +1,7 @@
 #include "words.hpp"
 
+#include <fmt/format.h>
+
 namespace chat {
 namespace {
 
@@ -25,8 +27,8 @@ std::string_view trimmed(std::string_view text) {
   return text;
 }
 
-bool is_control(unsigned char c, text_kind kind) {
-  if (kind == text_kind::with_lines && (c == '\t' || c == '\n')) return false;
+bool is_control(unsigned char c, const text_rule& rule) {
+  if (rule.has_lines && (c == '\t' || c == '\n')) return false;
   return c < 0x20 || c == 0x7f;
 }
 
@@ -35,14 +37,8 @@ bool is_control(unsigned char c, text_kind kind) {
 gossamer::failure bad_request() {
   return {"bad_request", "bad request"};
 }
-gossamer::failure bad_name() {
-  return {"bad_name", "a name has 1 to 24 characters"};
-}
-gossamer::failure bad_room() {
-  return {"bad_room", "a room has 1 to 32 characters"};
-}
-gossamer::failure bad_text() {
-  return {"bad_text", "a message has 1 to 2000 characters"};
+gossamer::failure already_sent() {
+  return {"already_sent", "this message has been sent already"};
 }
 gossamer::failure name_taken() {
   return {"name_taken", "this name is taken"};
@@ -69,20 +65,24 @@ gossamer::failure too_fast() {
   return {"too_fast", "too many messages, wait a moment"};
 }
 
-std::optional<std::string> cleaned(std::string_view given, std::size_t length_max, text_kind kind) {
+gossamer::outcome<std::string> cleaned(std::string_view given, const text_rule& rule) {
+  const auto refused = [&rule](std::string_view demand) {
+    return gossamer::failure{std::string(rule.code), fmt::format("a {} {}", rule.noun, demand)};
+  };
   const auto text = trimmed(given);
   std::size_t length = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const auto c = static_cast<unsigned char>(text[i]);
-    if (is_control(c, kind)) return std::nullopt;
+    if (is_control(c, rule)) return refused("cannot have control characters");
     // The three bytes of a surrogate that has lost its other half: ED A0..BF xx.
     if (c == 0xed && i + 1 < text.size() && static_cast<unsigned char>(text[i + 1]) >= 0xa0) {
-      return std::nullopt;
+      return refused("cannot have half of a surrogate pair");
     }
     if ((c & 0xc0U) != 0x80) ++length;
   }
-  if (length < 1 || length > length_max) return std::nullopt;
-  return std::string(text);
+  if (length < 1 || length > rule.length_max)
+    return refused(fmt::format("has 1 to {} characters", rule.length_max));
+  return {boost::system::in_place_value, text};
 }
 
 std::string folded(std::string_view name) {

@@ -14,10 +14,18 @@
 
 namespace chat {
 
-inline constexpr std::size_t name_max = 24;
-inline constexpr std::size_t room_max = 32;
-inline constexpr std::size_t text_max = 2000;
-inline constexpr std::size_t key_bytes_min = 16;
+/// What a name, a room or a message may be.
+struct text_rule {
+  std::string_view code;  // The code of a refusal.
+  std::string_view noun;
+  std::size_t length_max = 0;  // In code points.
+  bool has_lines = false;      // True if tabs and line feeds are allowed.
+};
+
+inline constexpr text_rule name_rule{"bad_name", "name", 24};
+inline constexpr text_rule room_rule{"bad_room", "room", 32};
+inline constexpr text_rule message_rule{"bad_text", "message", 2000, true};
+inline constexpr std::size_t key_bytes_min = 16;  // Both bounds also apply to a message's nonce.
 inline constexpr std::size_t key_bytes_max = 64;
 inline constexpr std::size_t history_max = 50;
 inline constexpr std::size_t replayed_max = 1000;  // messages of a room, for a client that recovers
@@ -89,15 +97,18 @@ struct join_answer {
   std::vector<person> people;
   std::vector<chat::message> history;
   std::optional<std::string> earlier{};
+  std::optional<std::vector<std::int64_t>> own{};
 };
-BOOST_DESCRIBE_STRUCT(join_answer, (), (ok, room, people, history, earlier))
+BOOST_DESCRIBE_STRUCT(join_answer, (), (ok, room, people, history, earlier, own))
 
 struct page_answer {
   bool ok = true;
   std::vector<chat::message> history;
   std::optional<std::string> earlier{};
+  // With a store, these are the ids of the messages that the reader may change.
+  std::optional<std::vector<std::int64_t>> own{};
 };
-BOOST_DESCRIBE_STRUCT(page_answer, (), (ok, history, earlier))
+BOOST_DESCRIBE_STRUCT(page_answer, (), (ok, history, earlier, own))
 
 struct message_answer {
   bool ok = true;
@@ -124,9 +135,7 @@ BOOST_DESCRIBE_STRUCT(refusal_answer, (), (ok, error))
 
 // Why a request is refused.
 [[nodiscard]] gossamer::failure bad_request();
-[[nodiscard]] gossamer::failure bad_name();
-[[nodiscard]] gossamer::failure bad_room();
-[[nodiscard]] gossamer::failure bad_text();
+[[nodiscard]] gossamer::failure already_sent();
 [[nodiscard]] gossamer::failure name_taken();
 [[nodiscard]] gossamer::failure no_name();
 [[nodiscard]] gossamer::failure not_in_room();
@@ -136,13 +145,9 @@ BOOST_DESCRIBE_STRUCT(refusal_answer, (), (ok, error))
 [[nodiscard]] gossamer::failure not_found();
 [[nodiscard]] gossamer::failure needs_store();
 
-/// Which control characters a text may have.
-enum class text_kind : std::uint8_t { one_line, with_lines };
-
-/// The text without white space at both ends; nothing if it then has not 1 to `length_max` code
-/// points, or characters that are not allowed.
-[[nodiscard]] std::optional<std::string> cleaned(std::string_view given, std::size_t length_max,
-                                                 text_kind kind = text_kind::one_line);
+/// Returns the text without white space at both ends.
+/// Errors: the rule's code, with a message that blames either the length or the characters.
+[[nodiscard]] gossamer::outcome<std::string> cleaned(std::string_view given, const text_rule& rule);
 
 /// The name with ASCII letters in lower case: two names that fold alike are one.
 [[nodiscard]] std::string folded(std::string_view name);

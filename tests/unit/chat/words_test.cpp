@@ -5,31 +5,35 @@
 namespace chat {
 namespace {
 
+// Returns the cleaned text, or the message of its refusal.
+std::string verdict(std::string_view given, const text_rule& rule = name_rule) {
+  const auto text = cleaned(given, rule);
+  return text ? *text : text.error().message;
+}
+
 TEST(ChatWords, TrimsWhiteSpaceAtBothEnds) {
-  EXPECT_EQ(cleaned(" \t\n\v\f\r\xc2\xa0 a b \xc2\xa0\t", 24), "a b");
-  EXPECT_EQ(cleaned("\xc2\xa0", 24), std::nullopt);
-  EXPECT_EQ(cleaned("", 24), std::nullopt);
+  EXPECT_EQ(verdict(" \t\n\v\f\r\xc2\xa0 a b \xc2\xa0\t"), "a b");
+  EXPECT_EQ(verdict("\xc2\xa0"), "a name has 1 to 24 characters");
+  EXPECT_EQ(verdict(""), "a name has 1 to 24 characters");
 }
 
 TEST(ChatWords, CountsCodePointsAfterTrimming) {
   const std::string emoji = "\xf0\x9f\x98\x80";
-  EXPECT_EQ(cleaned("  " + emoji + emoji + " ", 2), emoji + emoji);
-  EXPECT_EQ(cleaned(emoji + emoji + emoji, 2), std::nullopt);
+  const text_rule pair{"bad_pair", "pair", 2};
+  EXPECT_EQ(verdict("  " + emoji + emoji + " ", pair), emoji + emoji);
+  EXPECT_EQ(verdict(emoji + emoji + emoji, pair), "a pair has 1 to 2 characters");
 }
 
 TEST(ChatWords, RefusesControlCharactersAndHalfSurrogates) {
-  for (const char* bad : {"a\x1f",
-                          "a\x7f"
-                          "b",
-                          "a\rb", "a\xed\xa0\x80",
-                          "\xed\xbf\xbf"
-                          "b"}) {
-    EXPECT_EQ(cleaned(bad, 24), std::nullopt) << bad;
-    EXPECT_EQ(cleaned(bad, 24, text_kind::with_lines), std::nullopt) << bad;
+  for (const char* bad : {"a\x1f", "a\x7fz", "a\rb"}) {
+    EXPECT_EQ(verdict(bad), "a name cannot have control characters");
+    EXPECT_EQ(verdict(bad, message_rule), "a message cannot have control characters");
   }
-  EXPECT_EQ(cleaned("a\tb\nc", 24), std::nullopt);
-  EXPECT_EQ(cleaned("a\tb\nc", 24, text_kind::with_lines), "a\tb\nc");
-  EXPECT_EQ(cleaned("\xed\x9f\xbf", 24), "\xed\x9f\xbf");  // U+D7FF, below the surrogates
+  for (const char* bad : {"a\xed\xa0\x80", "\xed\xbf\xbfz"})
+    EXPECT_EQ(verdict(bad, message_rule), "a message cannot have half of a surrogate pair");
+  EXPECT_EQ(verdict("a\tb\nc"), "a name cannot have control characters");
+  EXPECT_EQ(verdict("a\tb\nc", message_rule), "a\tb\nc");
+  EXPECT_EQ(verdict("\xed\x9f\xbf"), "\xed\x9f\xbf");  // U+D7FF, below the surrogates
 }
 
 TEST(ChatWords, FoldsAsciiOnly) {
