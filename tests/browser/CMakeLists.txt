@@ -7,6 +7,7 @@ endfunction()
 
 gossamer_browser_test(chat GOSSAMER_BIN=$<TARGET_FILE:gossamer> TIER default)
 gossamer_browser_test(chat_store GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
+gossamer_browser_test(chat_mishaps GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(three_nodes GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(backend GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(admin_ui GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
@@ -16,5 +17,6 @@ gossamer_browser_test(quiz "GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>;QUIZ_BIN=$<
 gossamer_browser_test(clients SERVER_BIN=$<TARGET_FILE:conformance>)
 gossamer_browser_test(bench SERVER_BIN=$<TARGET_FILE:conformance>)
 gossamer_long(browser_of_nodes PART clients COMMAND ${node_test} clients.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> NODES=3)
+gossamer_long(browser_chat_roll PART upgrades COMMAND ${node_test} chat_roll.test.mjs ENVIRONMENT GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_long(browser_four_in_a_row PART clients COMMAND ${node_test} four_in_a_row.test.mjs
   ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)

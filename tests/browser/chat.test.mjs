@@ -273,10 +273,9 @@ describe('chat page', () => {
     const { port } = server;
     await server.stop();
     await ada.waitForSelector('#offline:not([hidden])');
-    assert.equal(await ada.locator('#say button').isDisabled(), true);
+    await ada.fill('#text', 'still here');
+    await ada.click('#say button');
     server = await startServer(port);
-    await ada.waitForSelector('#state[data-state=online]');
-    await say(ada, 'still here');
     await showsOnly(ada, ['still here']);
     assert.equal(await ada.locator('#room-title').textContent(), 'phoenix');
   });

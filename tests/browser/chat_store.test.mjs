@@ -2,15 +2,13 @@
 /* global socket -- the page's */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { numbered, sendAll } from '../clients/lib/chat.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { patience_ms, unique, until } from '../clients/lib/server.mjs';
 import { Process, temporaryFolder } from '../lib/launcher.mjs';
 import { launch } from './browser.mjs';
+import { clientDir, picture, root } from './chat_page.mjs';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const clientDir = process.env.GOSSAMER_CLIENT_DIR ?? `${root}tests/clients/node_modules/socket.io/client-dist`;
 const env = { GOSSAMER_STORE: `sqlite:${temporaryFolder()}/chat.db`, GOSSAMER_OPS_LISTEN: '' };
 const port = await freePorts(4);
 const urlOf = (node) => `http://127.0.0.1:${port + node}`;
@@ -58,10 +56,6 @@ const scrollToStart = (page) => until(() => page.evaluate(() => {
   return !document.querySelector('.earlier');
 }), 'the first message');
 
-async function picture(page, name) {
-  if (process.env.SCREENSHOT_DIR) await page.screenshot({ path: `${process.env.SCREENSHOT_DIR}/${name}` });
-}
-
 describe('chat page with a store', () => {
   before(async () => {
     await startCluster();
@@ -92,8 +86,8 @@ describe('chat page with a store', () => {
       assert.deepEqual([await page.locator('.edited').count(), await page.locator('.actions').count()], [1, 1]);
     }
     await press(ada, 'Lunch at one?', 'Edit');
-    await picture(ada, 'chat-edit.png');
-    await picture(grace, 'chat-edit-phone.png');
+    await picture(ada, 'chat-edit');
+    await picture(grace, 'chat-edit-phone');
     await ada.press('#text', 'Escape');
     assert.equal(await ada.inputValue('#text'), 'a draft');
   });

@@ -11,6 +11,7 @@ import { freePorts } from '../clients/lib/ports.mjs';
 import { until } from '../clients/lib/server.mjs';
 import { Fleet, nameOf, temporaryFolder } from '../lib/launcher.mjs';
 import { launch } from './browser.mjs';
+import { picture, shows } from './chat_page.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 const folder = temporaryFolder();
@@ -142,7 +143,7 @@ it('a tab whose node is killed shows every message once and in order, and new no
     await tab.waitForSelector('#offline:not([hidden])');
     const listed = (state) => tabs[others[0]].locator(`#nodes ${state}`, { hasText: `node${node + 1}` }).first().waitFor();
     await listed('li:not([data-state=up])');
-    await listed('[data-state=up]');
+    await listed(':is([data-state=back], [data-state=up])');
     await messagesOf(tabs[others[0]], said.flat().length);
     const returned = tab.waitForResponse(/EIO=4/);
     isAway = false;
@@ -159,4 +160,36 @@ it('a tab whose node is killed shows every message once and in order, and new no
     past = shown;
   }
   assert.deepEqual(await messagesOf(await openTab(t, 2, 'Newcomer'), past.length), past);
+});
+
+it('each tab shows that a killed node leaves and returns', async (t) => {
+  await fleet.formed();
+  const [own, other] = [await openTab(t, 0, 'Alan'), await openTab(t, 1, 'Barbara')];
+  await shows(own, '#nodes li', ['node1: you', 'node2', 'node3']);
+  await shows(other, '#nodes li', ['node1', 'node2: you', 'node3']);
+  for (const tab of [own, other]) {
+    await tab.locator('#nodes').evaluate((list) => {
+      window.drawn = [];
+      const states = () => [...list.children].map((item) => item.dataset.state);
+      new MutationObserver(() => window.drawn.push({ time: performance.now(), states: states() })).observe(list, { childList: true });
+    });
+  }
+  const pictures = (name) => Promise.all([picture(own, `node-${name}-own`), picture(other, `node-${name}-other`)]);
+  let isAway = true;
+  await own.route(/EIO=4(?!.*sid=)/, (handshake) => (isAway ? handshake.abort() : handshake.continue()));
+  process.kill(pidOf(0), 'SIGKILL');
+  await shows(own, '#nodes li', ['node1: you, no answer', 'node2: unknown', 'node3: unknown']);
+  await other.waitForFunction(() => window.drawn.some(({ states }) => ['down', 'left'].includes(states[0])));
+  await pictures('gone');
+  isAway = false;
+  await Promise.all([shows(own, '#nodes li', ['node1: you, back', 'node2', 'node3']),
+    shows(other, '#nodes li', ['node1: back', 'node2: you', 'node3'])]);
+  await pictures('back');
+
+  for (const tab of [own, other]) {
+    const drawn = await tab.evaluate(() => window.drawn);
+    const first = (...states) => drawn.find((one) => states.includes(one.states[0])).time;
+    assert.ok(first('back') - first('down', 'left') > 3000, JSON.stringify(drawn));
+    for (const { states } of drawn) assert.match(states.slice(1).join(), /^(up|suspect|unknown),(up|suspect|unknown)$/);
+  }
 });

@@ -4,6 +4,9 @@
 const $ = (id) => document.getElementById(id);
 const typingLasts = 3000; // as the server's
 const typingAgain = 1500; // while typing goes on, say so this often
+const textMax = 2000; // code points, as the server's
+const pendingMax = 20; // messages that wait to be sent
+const sessionsMax = 100; // socket ids that the tab remembers
 const historyMax = 500; // messages kept on the page for one room, unless the user has scrolled back
 const answerWithin = 20_000; // the server itself waits 15 s for a room's history
 
@@ -11,6 +14,9 @@ const socket = io({ autoConnect: false, reconnectionDelay: 500, reconnectionDela
 showNodes(socket, $('nodes'));
 
 let me = null; // {id, name} once hello was said
+let sessions = recall().sessions ?? []; // the socket ids that this tab has had
+let isOnline = false; // whether the server knows the tab's name and rooms
+let online = Promise.withResolvers(); // The user's requests wait for this, or the server would refuse them during a rejoin.
 let answerLost = false; // since the last hello; recovery repeats events, but no acks
 let stored = false; // whether the server has a store, which scrolling back, editing and deleting need
 let editing = null; // {item, draft} while the input field holds an earlier message
@@ -27,6 +33,20 @@ function element(tag, className, text) {
   if (text !== undefined) node.textContent = text;
   return node;
 }
+
+/** A user's text has its own direction, which neither depends on the text around it nor changes it. */
+const userText = (tag, className, text) => Object.assign(element(tag, className, text), { dir: 'auto' });
+const isolated = (text) => `\u2068${text}\u2069`;
+
+/** Returns an element with a sentence, whose odd parts are users' text. */
+function phrase(tag, className, ...parts) {
+  const node = element(tag, className);
+  node.append(...parts.map((part, i) => (i % 2 ? userText('bdi', '', part) : part)));
+  return node;
+}
+
+/** Returns a field's text without the control characters that the server refuses, because the user cannot see them. */
+const textOf = (field) => field.value.toWellFormed().replace(/[\v\f]/g, '\n').replace(/[\0-\b\x0e-\x1f\x7f]/g, '').trim();
 
 function hue(name) {
   let sum = 7;
@@ -80,6 +100,7 @@ function ask(event, ...args) {
 }
 
 const isTemporary = (error) => ['no_answer', 'unavailable', 'outcome_unknown'].includes(error.code);
+const randomKey = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(24))));
 const sentence = (error) => `${error.message[0].toUpperCase()}${error.message.slice(1)}.`;
 
 // ---- rooms and messages ----
@@ -87,6 +108,13 @@ const sentence = (error) => `${error.message[0].toUpperCase()}${error.message.sl
 function roomOf(name) {
   if (!rooms.has(name)) rooms.set(name, { people: [], items: [], unread: 0, typing: new Map(), draft: '', firstId: Infinity });
   return rooms.get(name);
+}
+
+/** A name alone proves nothing, because it is free once its owner has left. The key alone is shared by the browser's tabs. */
+const isMine = (item) => !item.note && Boolean(item.state || sessions.includes(item.from.id) || (item.hasMyKey && item.from.name === me.name));
+
+function markOwn(room, ids = []) {
+  for (const item of room.items) if (ids.includes(item.id)) item.hasMyKey = true;
 }
 
 const isOriginal = (item) => item.id && !item.edited && !item.deleted;
@@ -109,7 +137,7 @@ function trim(room) {
   const first = room.items.slice(-historyMax / 2).find((item) => !stored || isOriginal(item));
   if (!first) return false;
   const start = room.items.indexOf(first);
-  room.items = room.items.filter((item, i) => i >= start || item.edited || item.deleted);
+  room.items = room.items.filter((item, i) => i >= start || item.state || item.edited || item.deleted);
   if (stored) Object.assign(room, { earlier: first.position, firstId: first.id });
   return true;
 }
@@ -119,13 +147,13 @@ function append(name, item) {
   insert(room, item);
   const trimmed = (name !== here || atEnd()) && trim(room);
   if (name === here) {
-    const stick = atEnd() || item.from?.id === me.id;
-    if (!trimmed && item === room.items.at(-1) && item.from?.name !== me.name) draw(item, visibleItems(room).at(-2), true);
+    const stick = atEnd() || isMine(item);
+    if (!trimmed && item === room.items.at(-1) && !isMine(item)) draw(item, visibleItems(room).at(-2), true);
     else drawItems(item.state ? item : null);
     if (stick) toEndSoon();
     else $('newer').hidden = false;
   }
-  if (!item.note && (name !== here || document.hidden) && item.from.id !== me.id) {
+  if (!item.note && (name !== here || document.hidden) && !isMine(item)) {
     room.unread++;
     drawRooms();
   }
@@ -138,19 +166,16 @@ const includes = (items, message) => find(items, message) !== undefined;
 
 /** If this message is the page's own and its ack has not come, removes the item that stands for it. */
 function dropUnconfirmed({ items }, message) {
-  const at = items.findIndex((item) => item.state && item.from.id === message.from.id && item.text === message.text);
+  if (includes(items, message)) return;
+  const at = items.findLastIndex((item) => item.state && item.from.id === message.from.id && item.text === message.text);
   if (at >= 0) items.splice(at, 1);
 }
 
 /** Adds a message, or applies its change. */
 function take(room, message) {
   const known = find(room.items, message);
-  if (!known) {
-    dropUnconfirmed(room, message);
-    insert(room, message);
-  } else if (!isOriginal(message) && !known.deleted) {
-    Object.assign(known, message);
-  }
+  if (!known) insert(room, message);
+  else if (!isOriginal(message) && !known.deleted) Object.assign(known, message);
 }
 
 /**
@@ -158,6 +183,7 @@ function take(room, message) {
  * because the server's messages do not tell which of them were deleted meanwhile. Scrolling back loads the others again.
  */
 function merge(room, messages, earlier) {
+  for (const message of messages) dropUnconfirmed(room, message);
   const first = messages.find(isOriginal);
   const continues = !room.wasReset && first && includes(room.items, first);
   room.wasReset = false;
@@ -170,7 +196,7 @@ function merge(room, messages, earlier) {
 
 async function loadEarlier(name) {
   const room = rooms.get(name);
-  if (!room?.earlier || room.loading || !socket.connected) return;
+  if (!room?.earlier || room.loading || !isOnline) return;
   const position = room.earlier;
   room.loading = true;
   try {
@@ -178,6 +204,7 @@ async function loadEarlier(name) {
     if (room.earlier !== position) return; // The messages were replaced or trimmed meanwhile.
     room.earlier = answer.earlier;
     for (const message of answer.history) if (!includes(room.items, message)) insert(room, message);
+    markOwn(room, answer.own);
   } catch (error) {
     return toast(sentence(error));
   } finally {
@@ -199,6 +226,7 @@ async function join(name) {
     const room = roomOf(answer.room.room);
     room.people = answer.people;
     merge(room, [...answer.history, ...waiting.heard], answer.earlier);
+    markOwn(room, answer.own);
     remember();
     return answer.room.room;
   } finally {
@@ -218,12 +246,16 @@ async function refresh(name) {
   }
 }
 
+/** Resolves with whether the room is on screen. */
 async function visit(name) {
+  if (!rooms.has(name)) await online.promise;
   try {
     show(rooms.has(name) ? name : await join(name));
     closePanes();
+    return true;
   } catch (error) {
     toast(sentence(error));
+    return false;
   }
 }
 
@@ -235,7 +267,7 @@ function show(name) {
   const room = roomOf(name);
   room.unread = 0;
   $('text').value = room.draft;
-  $('text').placeholder = `Message #${name}`;
+  $('text').placeholder = `Message #${isolated(name)}`;
   grow();
   remember();
   drawAll();
@@ -243,6 +275,8 @@ function show(name) {
 }
 
 async function leave(name) {
+  await online.promise;
+  if (!rooms.has(name)) return;
   const room = roomOf(name);
   room.leaving = true;
   try {
@@ -259,33 +293,53 @@ async function leave(name) {
   remember();
 }
 
-async function send(name, item) {
-  const room = roomOf(name);
-  item.from = { ...me }; // a second try may be in another session
+// ---- sending ----
+
+const unsentItems = () => [...rooms.values()].flatMap((room) => room.items.filter((item) => item.state));
+const waitingItems = () => unsentItems().filter((item) => item.state === 'pending' || item.wasCut);
+
+/** Every try has the item's nonce, so the server keeps the message only once. */
+async function send(item) {
+  const room = roomOf(item.room);
+  const drop = () => { room.items = room.items.filter((other) => other !== item); };
+  Object.assign(item, { from: { ...me }, state: 'pending', wasCut: false }); // a second try may be in another session
   try {
-    const { message } = await ask('message', name, item.text);
-    for (const one of joinsOf(name)) one.heard.push(message);
-    room.items = room.items.filter((other) => other !== item);
+    const { message } = await ask('message', item.room, item.text, item.nonce);
+    for (const one of joinsOf(item.room)) one.heard.push(message);
+    drop();
     if (!includes(room.items, message)) insert(room, message);
   } catch (error) {
-    item.state = 'failed';
-    toast(sentence(error));
-    if (error.code === 'outcome_unknown') refresh(name);
+    if (error.code === 'already_sent') {
+      drop();
+    } else {
+      Object.assign(item, { state: 'failed', wasCut: !isOnline });
+      if (!isTemporary(error)) item.from = { name: me.name }; // No message of the server stands for this try.
+      if (isOnline) toast(sentence(error));
+    }
+    if (isOnline && ['already_sent', 'outcome_unknown', 'no_answer'].includes(error.code)) await refresh(item.room);
   }
-  if (name === here) drawLog();
+  if (item.room === here) drawLog();
+}
+
+let isSending = false;
+/** Sends one message at a time, so that they keep their order through a lost connection. */
+async function sendWaiting() {
+  if (isSending) return;
+  isSending = true;
+  while (isOnline && waitingItems().length) await send(waitingItems()[0]);
+  isSending = false;
 }
 
 function say() {
-  const text = $('text').value.trim();
-  if (!text || !here) return;
-  if (!socket.connected) return toast('Not connected. Your message stays here.');
+  const text = textOf($('text'));
+  if (!text || !here || [...text].length > textMax) return;
   if (editing) return saveEdit(text);
-  const item = { room: here, from: { ...me }, text, time: Date.now(), state: 'pending' };
+  if (waitingItems().length >= pendingMax) return toast(`${pendingMax} messages wait to be sent. This one stays here.`);
   $('text').value = '';
   grow();
   lastSign = 0;
-  append(here, item);
-  send(here, item);
+  append(here, { room: here, from: { name: me.name }, text, time: Date.now(), state: 'pending', nonce: randomKey() });
+  sendWaiting();
 }
 
 // ---- editing and deleting ----
@@ -299,6 +353,7 @@ function changed(message) {
 
 /** Sends `edit` or `delete`, and resolves with whether it has succeeded. */
 async function change(event, item, ...args) {
+  await online.promise;
   const current = () => find(rooms.get(item.room)?.items ?? [], item) ?? item;
   const { position } = current();
   try {
@@ -335,11 +390,10 @@ async function saveEdit(text) {
   edit.saving = true;
   const saved = text === edit.item.text || await change('edit', edit.item, text);
   edit.saving = false;
-  if (saved && editing === edit) stopEditing();
+  if (saved && editing === edit && textOf($('text')) === text) stopEditing();
 }
 
 function remove(item) {
-  if (!socket.connected) return toast('Not connected.');
   if (!confirm('Delete this message for everybody?')) return;
   if (editing?.item === item) stopEditing();
   change('delete', item);
@@ -349,7 +403,7 @@ function remove(item) {
 
 let lastSign = 0;
 function typed() {
-  if (!here || editing || !socket.connected) return;
+  if (!here || editing || !isOnline) return;
   if (!$('text').value.trim()) return stopTyping();
   if (Date.now() - lastSign < typingAgain) return;
   lastSign = Date.now();
@@ -359,7 +413,7 @@ function typed() {
 function stopTyping() {
   if (!lastSign || !here) return;
   lastSign = 0;
-  if (socket.connected) ask('typing', here, false).catch(() => {});
+  if (isOnline) ask('typing', here, false).catch(() => {});
 }
 
 function theyType(name, person, on) {
@@ -378,8 +432,8 @@ function drawTyping() {
   if (!names.length) return;
   const dots = element('span', 'dots');
   dots.append(element('i'), element('i'), element('i'));
-  const who = names.length === 1 ? `${names[0]} is typing` : names.length === 2 ? `${names[0]} and ${names[1]} are typing` : 'Several people are typing';
-  line.append(dots, element('span', '', who));
+  const who = names.length === 1 ? ['', names[0], ' is typing'] : names.length === 2 ? ['', names[0], ' and ', names[1], ' are typing'] : ['Several people are typing'];
+  line.append(dots, phrase('span', '', ...who));
 }
 
 // ---- drawing ----
@@ -392,7 +446,8 @@ function toEnd() { $('log').scrollTop = $('log').scrollHeight; $('newer').hidden
 /** Scrolling forces a layout, so a burst of messages scrolls only once. */
 function toEndSoon() { scrollTimer ||= setTimeout(() => { scrollTimer = 0; toEnd(); }, 16); }
 
-const onlyEmoji = (text) => [...text].length <= 12 && /^(\p{Extended_Pictographic}|\p{Emoji_Component}|\s)+$/u.test(text) && /\p{Extended_Pictographic}/u.test(text);
+// Digits, # and * count as components of emoji.
+const onlyEmoji = (text) => [...text].length <= 12 && !/[\d#*]/.test(text) && /^(\p{Extended_Pictographic}|\p{Emoji_Component}|\s)+$/u.test(text) && /\p{Extended_Pictographic}/u.test(text);
 
 function actionsOf(item) {
   const actions = $('actions').content.firstElementChild.cloneNode(true);
@@ -405,9 +460,10 @@ function draw(item, previous, fresh = false) {
   const log = $('log');
   log.querySelector('.empty')?.remove();
   if (!previous || new Date(previous.time).toDateString() !== new Date(item.time).toDateString()) log.append(element('div', 'day', dayName(item.time)));
-  if (item.note) return log.append(element('div', 'note', item.note));
-  const mine = item.from.id === me.id || item.from.name === me.name;
-  const next = previous && !previous.note && previous.from.name === item.from.name && item.time - previous.time < 5 * 60e3;
+  if (item.note) return log.append(phrase('div', 'note', '', item.name, ` ${item.note}`));
+  const mine = isMine(item);
+  const sameAuthor = previous && (mine ? isMine(previous) : previous.from?.id === item.from.id && previous.from.name === item.from.name);
+  const next = sameAuthor && item.time - previous.time < 5 * 60e3;
   const line = element('article', ['line', mine && 'mine', next && 'next', item.state, fresh && 'fresh', onlyEmoji(item.text) && 'big'].filter(Boolean).join(' '));
   line.style.setProperty('--hue', hue(item.from.name));
   if (!next) {
@@ -415,18 +471,18 @@ function draw(item, previous, fresh = false) {
     const who = element('div', 'who');
     const time = element('time', '', clock(item.time));
     time.dateTime = new Date(item.time).toISOString();
-    if (!mine) who.append(element('span', '', item.from.name));
+    if (!mine) who.append(userText('span', '', item.from.name));
     who.append(time);
     line.append(who);
   }
   if (item.id) line.dataset.id = item.id;
   if (item.deleted || item.edited) line.classList.add(item.deleted ? 'deleted' : 'edited');
-  const bubble = element('div', 'bubble', item.deleted ? 'Message deleted' : item.text);
+  const bubble = userText('div', 'bubble', item.deleted ? 'Message deleted' : item.text);
   bubble.title = new Date(item.time).toLocaleString();
   if (item.state === 'failed') {
     bubble.title = 'Not sent. Press to try again.';
     bubble.tabIndex = 0;
-    bubble.onclick = () => { item.state = 'pending'; drawLog(); send(item.room, item); };
+    bubble.onclick = () => { item.state = 'pending'; drawLog(); sendWaiting(); };
     bubble.onkeydown = (event) => { if (event.key === 'Enter') bubble.onclick(); };
   }
   line.append(bubble);
@@ -448,7 +504,7 @@ function drawItems(fresh = null) {
     const empty = element('div', 'empty');
     const mark = document.querySelector('.rooms-pane .mark').cloneNode(true);
     mark.classList.remove('small');
-    empty.append(mark, element('p', '', `Nothing said in #${here} yet. Say hello!`));
+    empty.append(mark, phrase('p', '', 'Nothing said in #', here, ' yet. Say hello!'));
     $('log').append(empty);
   }
   items.forEach((item, i) => draw(item, items[i - 1], item === fresh));
@@ -482,7 +538,7 @@ function roomRow(name, online) {
   const row = element('li');
   const button = element('button', ['room', name === here && 'here', room?.unread && 'unread'].filter(Boolean).join(' '));
   if (name === here) button.setAttribute('aria-current', 'true');
-  button.append(element('span', '', name));
+  button.append(userText('span', '', name));
   if (room?.unread) {
     const badge = element('b', '', room.unread > 99 ? '99+' : room.unread);
     badge.setAttribute('aria-label', `${room.unread} unread`);
@@ -505,7 +561,7 @@ function drawRooms() {
   $('open-title').hidden = !others.length;
   const unread = [...rooms.values()].reduce((sum, room) => sum + room.unread, 0);
   $('elsewhere').hidden = !unread;
-  document.title = `${unread ? `(${unread}) ` : ''}${here ? `#${here} · ` : ''}gossamer chat`;
+  document.title = `${unread ? `(${unread}) ` : ''}${here ? `#${isolated(here)} · ` : ''}gossamer chat`;
 }
 
 function drawPeople() {
@@ -513,7 +569,7 @@ function drawPeople() {
   $('count').textContent = people.length;
   $('people').replaceChildren(...people.map((person) => {
     const row = element('li');
-    row.append(face(person.name), element('span', 'name', person.name));
+    row.append(face(person.name), userText('span', 'name', person.name));
     if (person.id === me.id) row.append(element('small', '', 'you'));
     else if (typing.has(person.id)) row.append(element('small', '', 'typing'));
     return row;
@@ -540,6 +596,7 @@ async function enter(name) {
   const answer = await ask('hello', name, authorKey);
   stored = answer.stored === true;
   me = answer.me;
+  sessions = [...sessions.filter((id) => id !== me.id), me.id].slice(-sessionsMax);
   open = answer.rooms;
   for (const room of rooms.values()) {
     for (const one of room.typing.values()) clearTimeout(one.timer);
@@ -562,11 +619,22 @@ async function enter(name) {
   else show(first);
 }
 
-function state(word) {
+/** `refusal` is the server's reason why the tab cannot have its name. */
+function state(word, refusal) {
+  if (isOnline && word !== 'online') online = Promise.withResolvers();
+  isOnline = word === 'online';
   $('state').dataset.state = word;
   $('state').textContent = word;
-  $('offline').hidden = word === 'online';
-  document.querySelector('.send').disabled = word !== 'online';
+  $('offline').hidden = word !== 'reconnecting';
+  $('rename').hidden = !refusal;
+  if (refusal) {
+    const reason = refusal.code === 'name_taken' ? 'Somebody has taken it, or your lost connection still holds it. Wait, or pick another.' : sentence(refusal);
+    const cause = phrase('span', '', 'You cannot come back as “', me.name, `”. ${reason}`);
+    if (cause.textContent !== $('rename-cause').textContent) $('rename-cause').replaceChildren(cause); // A screen reader announces each change.
+  }
+  if (!isOnline) return;
+  online.resolve();
+  sendWaiting();
 }
 
 async function comeBack() {
@@ -579,7 +647,12 @@ async function comeBack() {
 
 function comeBackLater(error) {
   if (!socket.connected) return; // the next connect tries again
-  if (error.code !== 'name_taken') toast(sentence(error));
+  if (['name_taken', 'bad_name'].includes(error.code)) {
+    state('without a name', error);
+  } else {
+    if (!isOnline) state('reconnecting');
+    toast(sentence(error));
+  }
   clearTimeout(returning);
   returning = setTimeout(comeBack, 1000);
 }
@@ -631,7 +704,7 @@ socket.on('person-joined', (name, person) => {
   if (!rooms.has(name) || person.id === me.id) return;
   const room = roomOf(name);
   room.people = [...room.people.filter((one) => one.id !== person.id), person].sort((a, b) => (a.name < b.name ? -1 : 1));
-  append(name, { note: `${person.name} came in`, time: Date.now() });
+  append(name, { note: 'came in', name: person.name, time: Date.now() });
   if (name === here) drawPeople();
 });
 socket.on('person-left', (name, person) => {
@@ -639,7 +712,7 @@ socket.on('person-left', (name, person) => {
   const room = roomOf(name);
   room.people = room.people.filter((one) => one.id !== person.id);
   theyType(name, person, false);
-  append(name, { note: `${person.name} left`, time: Date.now() });
+  append(name, { note: 'left', name: person.name, time: Date.now() });
   if (name === here) drawPeople();
 });
 socket.on('person-renamed', (name, person) => {
@@ -654,7 +727,7 @@ socket.on('typing', (name, person, on) => { if (rooms.has(name)) theyType(name, 
 
 /** This secret proves which messages were written in this browser. */
 const authorKey = (() => {
-  const fresh = btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(24))));
+  const fresh = randomKey();
   try {
     if (!localStorage.getItem('chat-key')) localStorage.setItem('chat-key', fresh);
     return localStorage.getItem('chat-key');
@@ -665,7 +738,7 @@ const authorKey = (() => {
 
 function remember() {
   try {
-    sessionStorage.setItem('chat', JSON.stringify({ name: me.name, rooms: [...rooms.keys()], here }));
+    sessionStorage.setItem('chat', JSON.stringify({ name: me.name, rooms: [...rooms.keys()], here, sessions }));
     localStorage.setItem('chat-name', me.name);
   } catch { /* private mode: nothing is remembered */ }
 }
@@ -685,8 +758,9 @@ $('hello').onsubmit = async (event) => {
   event?.preventDefault();
   $('hello-error').textContent = '';
   if (!socket.connected) socket.connect();
+  if (textOf($('name')) !== recall().name) sessions = []; // A duplicated tab has inherited those of another person.
   try {
-    await enter($('name').value);
+    await enter(textOf($('name')));
   } catch (error) {
     if (error.code === 'name_taken' && patience-- > 0) {
       $('hello-error').textContent = 'Coming back…';
@@ -698,12 +772,17 @@ $('hello').onsubmit = async (event) => {
     $('name').select();
   }
 };
-$('join').onsubmit = (event) => {
+$('rename').onsubmit = (event) => {
   event.preventDefault();
-  const name = $('room-name').value.trim().replace(/^#\s*/, '');
-  if (!name) return;
-  $('room-name').value = '';
-  visit(name);
+  clearTimeout(returning);
+  me = { ...me, name: textOf($('new-name')) };
+  comeBack();
+};
+$('join').onsubmit = async (event) => {
+  event.preventDefault();
+  const text = textOf($('room-name'));
+  const name = text.replace(/^#\s*/, '');
+  if (name && await visit(name) && textOf($('room-name')) === text) $('room-name').value = '';
 };
 $('say').onsubmit = (event) => { event.preventDefault(); say(); };
 $('text').oninput = () => { grow(); typed(); };
@@ -718,10 +797,15 @@ $('leave').onclick = () => leave(here);
 $('newer').onclick = toEnd;
 $('log').onscroll = () => { stuck = atEnd(); if (stuck) $('newer').hidden = true; loadIfAtTop(); };
 $('cancel-edit').onclick = stopEditing;
+window.onbeforeunload = (event) => { if (unsentItems().length) event.preventDefault(); };
 new ResizeObserver(() => { if (stuck) toEnd(); }).observe($('log'));
 
+/** Fits the field to its text, and says if that is too long. */
 function grow() {
   const text = $('text');
+  const { length } = [...textOf(text)];
+  $('limit').textContent = length > textMax ? `A message has at most ${textMax} characters. This one has ${length}.` : '';
+  document.querySelector('.send').disabled = length > textMax;
   text.style.height = 'auto';
   text.style.height = `${text.scrollHeight}px`;
 }
