@@ -23,13 +23,16 @@ function keyOf(name) {
 }
 
 // A module of rules may export nothing else, so game.cjs finds these in a global variable.
-const probes = globalThis.ruleProbes = { gate, gates, urls: [] };
+const probes = globalThis.ruleProbes = { gate, gates, urls: [], connects: [] };
 
 exports.request = (url, request) => {
   probes.urls.push(url.pathname + url.search);
   return keyOf(url.searchParams.get('game') ?? request.headers['x-game']);
 };
-exports.connect = (namespace, auth) => /^\/game-(.*)/.exec(namespace)?.[1] ?? keyOf(auth.game);
+exports.connect = (namespace, auth) => {
+  probes.connects.push(auth.game);
+  return /^\/game-(.*)/.exec(namespace)?.[1] ?? keyOf(auth.game);
+};
 exports.event = (name, game) => ['join', 'play', 'late', 'unheard', 'quit'].includes(name) && keyOf(game);
 exports.sent = (name, first) => ['create', 'created'].includes(name) && keyOf(first.code);
 exports.response = (url, json) => /^\/(new|slow)/.test(url.pathname) && json.code;

@@ -260,7 +260,8 @@ for (const [place, layout] of costlyLayouts) {
           await atGate(workers[firstIndex], nsp);
           side.auth = { game: second };
           side.disconnect().connect();
-          await client.ask('worker');
+          // A CONNECT that comes after the admission closes the client, and this one may have to pass two children first.
+          await waitFor(() => workers[firstIndex].run(({ connects }, key) => connects.includes(key), second), 'the CONNECT');
           await arena.openGate(nsp);
           await recorded(workers[secondIndex], second, 'opened');
           await waitFor(() => side.connected, 'the second socket');
