@@ -21,12 +21,11 @@ struct tenure {
   }
 };
 
-/// The first three say what a lookup does if its key has no holder.
+/// Says what a lookup does if its key has no holder.
 enum class lookup_mode : std::uint8_t {
-  spread,   // Claims the key, or names a node that has taken fewer keys.
-  claim,    // Claims the key, unless this node is stopping.
-  make,     // Holds the key without a vote, because the application has just made it.
-  confirm,  // Names the holder once all peers know this node's hold, and it knows theirs.
+  spread,  // Claims the key, or names a node that has taken fewer keys.
+  claim,   // Claims the key, unless this node is stopping.
+  make,    // Claims it as a used key, because the application has just made its state.
 };
 
 enum class lookup_result : std::uint8_t {

@@ -11,11 +11,11 @@ namespace gossamer::affinity {
 
 // -- records --------------------------------------------------------------------------------------
 
-// A hold wins over a claim, a used key over an unused key, then the older claim, and then the later
+// A used key wins over an unused key, a hold over a claim, then the older claim, and then the later
 // generation.
 bool key_table::outranks(const record& a, const record& b) {
   const auto rank_of = [](const record& entry) {
-    return std::tuple(!entry.is_held, !entry.terms.is_used, entry.terms.since_us,
+    return std::tuple(!entry.terms.is_used, !entry.is_held, entry.terms.since_us,
                       ~entry.terms.generation, entry.node);
   };
   return rank_of(a) < rank_of(b);
@@ -165,10 +165,8 @@ void key_table::queue_snapshot(peer& target, bool wants_snapshot) {
   for (const auto& [key, records] : records_) {
     const auto own = std::ranges::find(records, self_, &record::node);
     if (own == records.end()) continue;
-    const auto confirmation = confirmations_.find(key);
-    if (!own->is_held || (confirmation != confirmations_.end() && confirmation->second.has_asked))
-      target.unsent.changes.push_back({change_kind::claim, key, own->terms});
-    if (own->is_held) target.unsent.changes.push_back({change_kind::hold, key, own->terms});
+    const change_kind kind = own->is_held ? change_kind::hold : change_kind::claim;
+    target.unsent.changes.push_back({kind, key, own->terms});
   }
 }
 
@@ -211,19 +209,11 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
   if (kind == change_kind::grant || kind == change_kind::defer) {
     if (own != nullptr && !own->is_held && own->terms.since_us == terms.since_us)
       pending_.at(key).votes[sender] = kind == change_kind::grant;
-    const auto confirmation = confirmations_.find(key);
-    if (confirmation != confirmations_.end() && own != nullptr &&
-        own->terms.since_us == terms.since_us)
-      confirmation->second.votes[sender] = kind == change_kind::grant;
     return;
   }
   record* const known = find(key, sender);
-  if (kind == change_kind::challenge && own != nullptr && own->is_held) {
-    if (own->origin != key_origin::unconfirmed)
-      return reply(sender, {change_kind::confirm, key, terms});
-    listener_.on_displaced(key, sender, /*is_conflict=*/true);
-    return give_up(key);
-  }
+  if (kind == change_kind::challenge && own != nullptr && own->is_held)
+    return reply(sender, {change_kind::confirm, key, terms});
   if (kind == change_kind::confirm && known != nullptr && known->challenged_us == terms.since_us)
     known->is_confirmed = true;
   if (kind != change_kind::claim && kind != change_kind::hold) return;
@@ -241,128 +231,16 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
 // -- the application's calls ----------------------------------------------------------------------
 
 void key_table::locate(const std::string& key, const key_lookup& lookup, time_point now) {
-  if (lookup.mode == lookup_mode::make) return make(key, lookup, now);
-  if (lookup.mode == lookup_mode::confirm) return confirm(key, lookup, now);
-  if (const auto holder = holder_of(key))
+  const bool is_made = lookup.mode == lookup_mode::make;
+  if (const auto holder = holder_of(key); holder && !is_made)
     return listener_.on_located(lookup.number, lookup_result::held, *holder);
   if (lookup_count_ == lookups_max)
     return listener_.on_located(lookup.number, lookup_result::unavailable, {});
   ++lookup_count_;
-  pending_[key].lookups.emplace_back(lookup, now + lookup_timeout);
+  auto& lookups = pending_[key].lookups;
+  lookups.emplace(is_made ? lookups.begin() : lookups.end(), lookup,
+                  now + (is_made ? make_timeout : milliseconds(lookup_timeout)));
   settle(key, now);
-}
-
-void key_table::make(const std::string& key, const key_lookup& lookup, time_point now) {
-  const record* const holder = best_holder(key);
-  if (holder != nullptr && holder->terms.is_used)
-    return listener_.on_located(lookup.number, lookup_result::held, holder->node);
-  // The application may make a key while the news that this node has taken it is on its way.
-  const bool is_new = holder == nullptr || holder->node != self_;
-  if (is_new && !has_quorum_)
-    return listener_.on_located(lookup.number, lookup_result::unavailable, {});
-  if (is_new && !quota_.allows(lookup.account))
-    return listener_.on_located(lookup.number, lookup_result::over_limit, {});
-  tenure terms = is_new ? new_tenure(lookup.account) : holder->terms;
-  terms.is_used = true;
-  if (is_new) spread_.count(self_);
-  listener_.on_taken(key, terms);
-  hold(key, terms, now);
-  if (record* const own = find(key, self_); own != nullptr && is_new)
-    own->origin = key_origin::made;
-  listener_.on_located(lookup.number, lookup_result::held, self_);
-}
-
-void key_table::confirm(const std::string& key, const key_lookup& lookup, time_point now) {
-  if (lookup_count_ == lookups_max)
-    return listener_.on_located(lookup.number, lookup_result::unavailable, {});
-  ++lookup_count_;
-  if (record* const own = find(key, self_); own != nullptr && own->origin == key_origin::made)
-    own->origin = key_origin::unconfirmed;
-  confirmations_[key].lookups.emplace_back(lookup, now + lookup_timeout);
-  advance_confirmation(key, now);
-}
-
-bool key_table::knows_earlier_keys() {
-  return has_joined_ && std::ranges::all_of(peers_, [this](auto& entry) {
-           auto& [id, peer_state] = entry;
-           return !peer_state.is_senior || peer_state.is_synced ||
-                  is_silent(id, peer_state, peer_state.asked_at);
-         });
-}
-
-void key_table::advance_confirmation(const std::string& key, time_point now) {
-  const auto entry = confirmations_.find(key);
-  if (entry == confirmations_.end()) return;
-  pending_key& confirmation = entry->second;
-  record* const own = find(key, self_);
-  const bool is_made = own != nullptr && own->origin == key_origin::unconfirmed;
-  if (!confirmation.has_asked && own != nullptr && own->is_held) {
-    const bool may_return = std::ranges::any_of(records_.at(key), [this](const record& other) {
-      return other.is_held && other.terms.is_used && departures_.contains(other.node);
-    });
-    if (!knows_earlier_keys() || (is_made && may_return)) {
-      while (!confirmation.lookups.empty() && now >= confirmation.lookups.front().second)
-        answer_first(confirmation, lookup_result::unavailable);
-      if (confirmation.lookups.empty()) confirmations_.erase(entry);
-      return;
-    }
-    confirmation.has_asked = true;
-    confirmation.claimed_at = now;
-    announce({change_kind::claim, key, own->terms});
-    announce({change_kind::hold, key, own->terms});
-  }
-  const auto holder = holder_of(key);
-  std::optional result = holder ? lookup_result::held : lookup_result::unavailable;
-  if (holder == self_) result = count_votes(key, confirmation, now);
-  if (!result) return;
-  if (is_made && holder == self_ && result == lookup_result::held) {
-    own->origin = key_origin::voted;
-    // As with a claim, the wait in a partition must not outrank a key that was confirmed meanwhile.
-    if (confirmation.has_lacked_grants)
-      take(key, new_tenure(own->terms.account, /*is_used=*/true), now);
-  }
-  const node_id node = result == lookup_result::held ? holder.value_or(node_id{}) : node_id{};
-  while (!confirmation.lookups.empty()) answer_first(confirmation, *result, node);
-  confirmations_.erase(entry);
-}
-
-std::optional<lookup_result> key_table::count_votes(const std::string& key,
-                                                    pending_key& confirmation, time_point now) {
-  std::size_t silent_count = 0;
-  std::size_t deferred_count = 0;
-  for (auto& [id, peer_state] : peers_) {
-    // A new peer has no keys, unless it returns from the partition for which this key has waited.
-    if (!peer_state.is_synced && !peer_state.is_senior && !confirmation.has_lacked_grants) continue;
-    if (const auto vote = confirmation.votes.find(id); vote != confirmation.votes.end()) {
-      deferred_count += vote->second ? 0 : 1;
-    } else if (is_silent(id, peer_state, confirmation.claimed_at)) {
-      ++silent_count;
-    } else {
-      return std::nullopt;
-    }
-  }
-  if (find(key, self_)->origin != key_origin::unconfirmed) return lookup_result::held;
-  if (!has_quorum_) return lookup_result::unavailable;
-  if (silent_count == 0 ? deferred_count == 0 && is_majority_without(0)
-                        : is_majority_without(silent_count + deferred_count))
-    return lookup_result::held;
-  confirmation.has_lacked_grants = true;
-  if (checked_at_ >= confirmation.lookups.front().second) return lookup_result::unavailable;
-  ask_again(key, confirmation, now);
-  return std::nullopt;
-}
-
-// A peer that knows this node's hold does not say by itself when the rival has gone.
-void key_table::ask_again(const std::string& key, pending_key& confirmation, time_point now) {
-  const auto waited = std::chrono::duration_cast<milliseconds>(now - confirmation.claimed_at);
-  if (waited < confirmation.retry_time) return;
-  confirmation.retry_time = waited + std::clamp(waited, tick, retry_time_max);
-  const tenure terms = find(key, self_)->terms;
-  for (const auto& [id, is_granted] : confirmation.votes) {
-    if (is_granted || !peers_.contains(id)) continue;
-    reply(id, {change_kind::claim, key, terms});
-    reply(id, {change_kind::hold, key, terms});
-  }
 }
 
 void key_table::hold(const std::string& key, const tenure& terms, time_point now) {
@@ -390,22 +268,29 @@ void key_table::settle(const std::string& key, time_point now) {
   yield_to_rival(key);
   if (const auto entry = pending_.find(key); entry != pending_.end()) {
     pending_key& pending = entry->second;
-    const bool may_claim = has_joined_ && now >= pending.claimed_at + pending.retry_time;
-    if (may_claim && !records_.contains(key)) begin_claim(key, pending, now);
+    if (has_joined_ && now >= pending.claimed_at + pending.retry_time)
+      begin_claim(key, pending, now);
+    const bool is_made = pending.is_made();
     if (const record* const own = find(key, self_); own != nullptr && !own->is_held) {
-      if (pending.lookups.empty() || !has_joined_ || !has_quorum_ ||
-          phase_ == node_phase::stopping) {
+      if (pending.lookups.empty() || own->terms.is_used != is_made || !has_joined_ ||
+          !has_quorum_ || (phase_ == node_phase::stopping && !is_made)) {
         give_up(key);
-      } else if (has_won(pending)) {
+      } else if (has_won(key, pending)) {
         // A claim that has waited in a partition must not outrank a game that began meanwhile.
-        take(key, new_tenure(own->terms.account), now);
+        take(key, new_tenure(own->terms.account, is_made), now);
       }
+    } else if (own != nullptr && is_made) {
+      // The application may make a key while the news that this node has taken it is on its way.
+      tenure terms = own->terms;
+      terms.is_used = true;
+      take(key, terms, now);
     }
-    const auto holder = holder_of(key);
-    while (holder && !pending.lookups.empty()) answer_first(pending, lookup_result::held, *holder);
+    if (const record* const holder = best_holder(key);
+        holder != nullptr && (holder->terms.is_used || !is_made)) {
+      while (!pending.lookups.empty()) answer_first(pending, lookup_result::held, holder->node);
+    }
     if (pending.lookups.empty()) pending_.erase(entry);
   }
-  advance_confirmation(key, now);
   grant_next(key);
 }
 
@@ -416,9 +301,8 @@ void key_table::yield_to_rival(const std::string& key) {
     if (departures_.contains(rival.node) || !outranks(rival, *own)) continue;
     const bool is_handover = rival.terms.since_us == own->terms.since_us &&
                              rival.terms.generation > own->terms.generation;
-    const bool is_conflict = own->terms.is_used && !is_handover;
-    const bool needs_challenge = is_conflict && own->origin != key_origin::unconfirmed;
-    if (needs_challenge && !challenge(key, own->terms, rival)) continue;
+    const bool is_conflict = own->is_held && own->terms.is_used && !is_handover;
+    if (is_conflict && !challenge(key, own->terms, rival)) continue;
     if (own->is_held && !own->terms.is_used) {
       if (displaced_.size() == displaced_max) displaced_.erase(displaced_.begin());
       displaced_.emplace(own->terms.since_us, own->terms.generation, key);
@@ -437,21 +321,23 @@ bool key_table::challenge(const std::string& key, const tenure& own_terms, recor
   return rival.is_confirmed;
 }
 
+bool key_table::is_obstacle(const record& entry) const {
+  return entry.is_held || entry.is_granted || departures_.contains(entry.node);
+}
+
 // Votes for the oldest deferred claim, once the key has no holder and no claim with this node's
 // vote.
 void key_table::grant_next(const std::string& key) {
   const auto entry = records_.find(key);
-  const auto is_obstacle = [this](const record& other) {
-    return other.is_held || other.is_granted || departures_.contains(other.node);
-  };
-  if (entry == records_.end() || std::ranges::any_of(entry->second, is_obstacle)) return;
+  const auto obstructs = [this](const record& other) { return is_obstacle(other); };
+  if (entry == records_.end() || std::ranges::any_of(entry->second, obstructs)) return;
   record& oldest = *std::ranges::min_element(entry->second, outranks);
   oldest.is_granted = true;
   reply(oldest.node, {change_kind::grant, key, oldest.terms});
 }
 
 void key_table::begin_claim(const std::string& key, pending_key& pending, time_point now) {
-  while (!pending.lookups.empty()) {
+  while (!pending.lookups.empty() && is_free(key, pending.is_made())) {
     const key_lookup& lookup = pending.lookups.front().first;
     if (!quota_.allows(lookup.account)) {
       answer_first(pending, lookup_result::over_limit);
@@ -463,7 +349,7 @@ void key_table::begin_claim(const std::string& key, pending_key& pending, time_p
     } else if (*taker != self_) {
       answer_first(pending, lookup_result::offered, *taker);
     } else {
-      const tenure terms = new_tenure(lookup.account);
+      const tenure terms = new_tenure(lookup.account, pending.is_made());
       pending.claimed_at = now;
       pending.retry_time = std::clamp(2 * pending.retry_time, tick, retry_time_max);
       pending.votes.clear();
@@ -474,9 +360,23 @@ void key_table::begin_claim(const std::string& key, pending_key& pending, time_p
   }
 }
 
+bool key_table::is_free(const std::string& key, bool is_made) const {
+  const auto entry = records_.find(key);
+  const auto yields = [this](const record& other) {
+    return other.node != self_ && !other.terms.is_used;
+  };
+  return entry == records_.end() || (is_made && std::ranges::all_of(entry->second, yields));
+}
+
 // A stopping node that is asked again names another node, because the first may be blocked.
 std::optional<node_id> key_table::choose_taker(const std::string& key, lookup_mode mode) {
   if (!has_quorum_) return std::nullopt;
+  if (mode == lookup_mode::make) {
+    // Each vote in vain would stop the application for `make_timeout`.
+    const auto silent_count = static_cast<std::size_t>(
+        std::ranges::count_if(peers_, [](const auto& entry) { return entry.second.is_silent; }));
+    return is_majority_without(silent_count) ? std::optional(self_) : std::nullopt;
+  }
   if (phase_ == node_phase::stopping) return spread_.choose(self_);
   return mode == lookup_mode::claim ? self_ : spread_.choose_for(key, self_);
 }
@@ -489,9 +389,14 @@ bool key_table::is_silent(const node_id& peer_id, peer& peer_state, time_point c
   return peer_state.is_silent;
 }
 
-bool key_table::has_won(const pending_key& pending) {
+bool key_table::has_won(const std::string& key, const pending_key& pending) {
+  for (const record& other : records_.at(key)) {
+    if (other.node != self_ && is_obstacle(other)) return false;
+  }
   std::size_t silent_count = 0;
   for (auto& [id, peer_state] : peers_) {
+    // A new peer has no keys yet, and may take longer to meet than a made key can wait.
+    if (pending.is_made() && !peer_state.is_synced && !peer_state.is_senior) continue;
     if (const auto vote = pending.votes.find(id); vote != pending.votes.end()) {
       if (!vote->second) return false;
       continue;
@@ -545,8 +450,6 @@ void key_table::expire_lookups(time_point now) {
       answer_first(pending, lookup_result::unavailable);
     settle(key, now);
   }
-  for (auto entry = confirmations_.begin(); entry != confirmations_.end();)
-    advance_confirmation(std::string(entry++->first), now);
 }
 
 time_point key_table::flush(time_point now) {
@@ -561,7 +464,7 @@ time_point key_table::flush(time_point now) {
     expire_orphans(now);
     expire_lookups(now);
   }
-  const bool is_idle = pending_.empty() && confirmations_.empty() && departures_.empty();
+  const bool is_idle = pending_.empty() && departures_.empty();
   time_point wake = is_idle ? time_point::max() : check_at_;
   for (auto& [id, peer_state] : peers_) {
     if (peer_state.send_at <= now) {

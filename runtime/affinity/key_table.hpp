@@ -7,12 +7,9 @@
 // withdraws when it learns of an older claim. It needs the votes of all peers, but does without
 // those of silent peers if it has a majority. So a frozen node delays only its own keys.
 //
-// A key that is made or marked as used has had no vote. Its `confirm` sends a claim and the hold
-// together. Each peer's answer follows its own holds, so of two makers at most one is confirmed.
-// A made key needs the grants of all peers, because one of them may know a rival that this node
-// does not. If peers are silent, the grants of a majority suffice. Until then, the key gives way to
-// an older used key, and to any holder that challenges it. A new node asks only when it has joined,
-// and has the keys of the peers that were there before it.
+// The claim for a key that the application has made is marked as used. It outranks an unused key,
+// whose holder releases that key when it sees the claim. A node of release 0.8 sends a claim and a
+// hold together for a made key, and gets its vote like any other claimant.
 //
 // The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
 // bring them back under a new node. Afterwards they are free, so a partition can give a key two
@@ -22,7 +19,8 @@
 //
 // Pure. The functions of `listener` must not call the table. Call `flush` after other calls, and
 // again at the time that it returns.
-// Limits: key_quota.hpp limits the keys. `lookups_max` lookups wait, each for `lookup_timeout`.
+// Limits: key_quota.hpp limits the keys. `lookups_max` lookups wait, each for `lookup_timeout`,
+// or for `make_timeout` if the key is made.
 #pragma once
 
 #include "runtime/affinity/key_messages.hpp"
@@ -51,6 +49,8 @@ class key_table {
  public:
   static constexpr std::size_t lookups_max = 32'768;
   static constexpr seconds lookup_timeout{15};
+  /// The application's thread waits for the vote on a made key.
+  static constexpr milliseconds make_timeout{500};
   static constexpr milliseconds orphan_time{900};
   /// Orphans stay this long while some node is starting, because that node may bring them back.
   static constexpr seconds orphan_time_max{10};
@@ -111,8 +111,6 @@ class key_table {
   static constexpr milliseconds retry_time_max{1280};
   static constexpr std::size_t displaced_max = 4096;
 
-  /// A made key is `unconfirmed` from the call of `confirm` until that succeeds.
-  enum class key_origin : std::uint8_t { voted, made, unconfirmed };
   /// One node's claim or hold. A key has several records only during a race or a conflict.
   struct record {
     node_id node;
@@ -122,7 +120,6 @@ class key_table {
     /// The `since_us` of this node's own tenure, once it has challenged this hold.
     std::optional<std::uint64_t> challenged_us{};
     bool is_confirmed = false;
-    key_origin origin = key_origin::voted;
   };
   struct peer {
     bool has_service = false;  // False until the peer has listed its services.
@@ -140,15 +137,16 @@ class key_table {
   };
   /// A key for which lookups wait, with the state of this node's claim.
   struct pending_key {
-    std::list<std::pair<key_lookup, time_point>> lookups;  // Each lookup has its deadline.
+    /// Each lookup has its deadline. Those of the mode `make` come first.
+    std::list<std::pair<key_lookup, time_point>> lookups;
     time_point claimed_at{};
     /// The least time from one claim to the next. It doubles, because claims that are withdrawn but
-    /// still on their way would otherwise make the rivals withdraw and claim without end. For a
-    /// confirmation, it is the time from its first claim to its next one.
+    /// still on their way would otherwise make the rivals withdraw and claim without end.
     milliseconds retry_time{};
-    std::map<node_id, bool> votes;   // True for a grant, and false for a deferred vote.
-    bool has_asked = false;          // True once a confirmation has sent its claim.
-    bool has_lacked_grants = false;  // True once a confirmation has counted too few grants.
+    std::map<node_id, bool> votes;  // True for a grant, and false for a deferred vote.
+    [[nodiscard]] bool is_made() const {
+      return !lookups.empty() && lookups.front().first.mode == lookup_mode::make;
+    }
   };
 
   [[nodiscard]] static bool outranks(const record& a, const record& b);
@@ -159,7 +157,7 @@ class key_table {
   void erase(const std::string& key, const node_id& node);
   void take(const std::string& key, const tenure& terms, time_point now);
   void give_up(const std::string& key);
-  [[nodiscard]] tenure new_tenure(std::uint64_t account, bool is_used = false);
+  [[nodiscard]] tenure new_tenure(std::uint64_t account, bool is_used);
 
   void announce(const key_change& change, time_point send_at = time_point::min());
   void reply(const node_id& target, key_change change);
@@ -172,24 +170,18 @@ class key_table {
   void yield_to_rival(const std::string& key);
   /// Asks the rival, once, whether it still holds the key. Returns true if it has said so.
   [[nodiscard]] bool challenge(const std::string& key, const tenure& own_terms, record& rival);
+  /// Returns true if the record keeps this node from voting for another claim.
+  [[nodiscard]] bool is_obstacle(const record& entry) const;
   void grant_next(const std::string& key);
-  void make(const std::string& key, const key_lookup& lookup, time_point now);
-  void confirm(const std::string& key, const key_lookup& lookup, time_point now);
   [[nodiscard]] bool is_majority_without(std::size_t peer_count) const;
-  [[nodiscard]] bool knows_earlier_keys();
-  /// Answers the lookups of `confirm` once each peer has answered, or may be left out as silent.
-  void advance_confirmation(const std::string& key, time_point now);
-  /// Returns the result of a confirmation of this node's hold, or nothing while it must wait.
-  [[nodiscard]] std::optional<lookup_result> count_votes(const std::string& key,
-                                                         pending_key& confirmation, time_point now);
-  /// Repeats a confirmation's claim for the peers that have deferred their votes.
-  void ask_again(const std::string& key, pending_key& confirmation, time_point now);
   /// Marks a peer as silent if its answer to this claim is overdue, and says whether it is silent.
   [[nodiscard]] bool is_silent(const node_id& peer_id, peer& peer_state, time_point claimed_at);
   /// Claims a free key for the first waiting lookup that may have it, and answers those before it.
   void begin_claim(const std::string& key, pending_key& pending, time_point now);
+  /// A made key also counts as free while other nodes have it unused.
+  [[nodiscard]] bool is_free(const std::string& key, bool is_made) const;
   [[nodiscard]] std::optional<node_id> choose_taker(const std::string& key, lookup_mode mode);
-  [[nodiscard]] bool has_won(const pending_key& pending);
+  [[nodiscard]] bool has_won(const std::string& key, const pending_key& pending);
   void answer_first(pending_key& pending, lookup_result result, const node_id& node = {});
   void expire_orphans(time_point now);
   void expire_lookups(time_point now);
@@ -205,7 +197,6 @@ class key_table {
   std::map<node_id, departure> departures_;  // The nodes that have gone, and may have orphans.
   std::unordered_map<std::string, std::vector<record>> records_;
   std::map<std::string, pending_key> pending_;
-  std::map<std::string, pending_key> confirmations_;
   /// The `since_us`, generation and key of the latest tenures that this node has lost while unused.
   std::set<std::tuple<std::uint64_t, std::uint32_t, std::string>> displaced_;
   std::size_t lookup_count_ = 0;

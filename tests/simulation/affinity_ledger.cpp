@@ -29,9 +29,7 @@ void affinity_ledger::take(std::size_t machine, const std::string& key,
   key_history& history = change(machine, key, terms.is_used ? "makes" : "takes");
   history.holders[machine] = terms;
   if (minority.contains(machine)) fail(machine, "takes " + key + " in a minority");
-  if (terms.is_used) history.made_at = world_.now();
-  // A made key has no vote, so it may cross a claim.
-  if (!is_whole_ || world_.now() < history.made_at + news_time) return;
+  if (!is_whole_) return;
   ++totals.voted_keys;
   if (history.holders.size() > 1) fail(machine, "is a second holder of " + key);
 }
@@ -44,11 +42,11 @@ void affinity_ledger::hold(std::size_t machine, const std::string& key,
 void affinity_ledger::yield(std::size_t machine, const std::string& key) {
   key_history& history = change(machine, key, "yields");
   const auto loser = history.holders.extract(machine);
-  // The winner may have ended before the loser could learn of that.
-  if (!loser || history.ended_at > whole_at_ - news_time) return;
+  // An unused key yields to the claim for a made key, which may still fail. The winner of a used
+  // key may have ended before the loser could learn of that.
+  if (!loser || !loser.mapped().is_used || history.ended_at > whole_at_ - news_time) return;
   const auto is_as_good = [&lost = loser.mapped()](const auto& entry) {
-    const affinity::tenure& kept = entry.second;
-    return kept.is_used == lost.is_used ? kept.since_us <= lost.since_us : kept.is_used;
+    return entry.second.is_used && entry.second.since_us <= lost.since_us;
   };
   if (history.holders.empty()) return fail(machine, "loses " + key + ", which nobody keeps");
   if (std::ranges::none_of(history.holders, is_as_good))

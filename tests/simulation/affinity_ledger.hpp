@@ -28,13 +28,12 @@ class affinity_ledger {
     std::map<std::size_t, affinity::tenure> holders;  // The index is the machine.
     time_point changed_at{};
     time_point ended_at{};  // When an application has last released the key, or has ended with it.
-    time_point made_at{};
   };
 
   affinity_ledger(world& machines, std::function<void(const std::string&)> on_violation)
       : world_(machines), on_violation_(std::move(on_violation)) {}
 
-  /// Notes that a table has won a vote, or has made a key.
+  /// Notes that a table has won a vote.
   void take(std::size_t machine, const std::string& key, const affinity::tenure& terms);
   /// Notes that a table has got a used, restored or returned key from its application.
   void hold(std::size_t machine, const std::string& key, const affinity::tenure& terms);

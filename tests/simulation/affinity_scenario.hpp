@@ -5,9 +5,10 @@
 // The cluster is *whole* except from the start of a partition or a long pause until the rosters
 // have been complete again for a while. Crashes, restarts, joins and leaves keep it whole.
 //
-// At any time: each lookup gets one answer in time. A node loses a key only if another keeps it
-// with a claim that is as good (used, and then older). A minority takes no key.
-// In a whole cluster: no vote gives a key a second holder, and no node with a quorum refuses a key.
+// At any time: each lookup gets one answer in time. A node loses a used key only if another keeps
+// it with an older used claim. A minority takes no key.
+// In a whole cluster: no vote gives a key a second holder, and no node with a quorum refuses a key
+// that is not made.
 // While the rosters are complete: an unchanged key has at most one holder, which all tables name.
 // At the end: new keys spread evenly, although all of them arrive at one node.
 #pragma once

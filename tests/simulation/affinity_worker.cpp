@@ -62,7 +62,7 @@ void affinity_worker::on_ended() {
 void affinity_worker::locate(const std::string& key, affinity::lookup_mode mode) {
   if (child_ == nullptr || keys_.contains(key)) return;
   post(to_child_, [this, key, mode] {
-    lookups_[++lookup_count_] = {key, world_.now()};
+    lookups_[++lookup_count_] = {key, world_.now(), mode == affinity::lookup_mode::make};
     child_->table().locate(key, {lookup_count_, mode, machine_}, world_.now());
   });
 }
@@ -75,6 +75,7 @@ void affinity_worker::on_located(std::uint64_t number, affinity::lookup_result r
   if (result == affinity::lookup_result::held) return;
   if (result == affinity::lookup_result::offered)
     return post(to_application_, [this, holder, key = lookup.key] { on_offer_(holder, key); });
+  if (lookup.is_made) return;  // It outwaits neither a short pause nor an orphan.
   if (child_->roster().has_quorum && !is_stopping_ && ledger_.is_whole_since(lookup.asked_at)) {
     ledger_.fail(machine_, "refuses " + lookup.key + " in a whole cluster");
   }

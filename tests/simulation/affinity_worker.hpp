@@ -42,6 +42,7 @@ class affinity_worker final : public affinity_node::application {
   struct open_lookup {
     std::string key;
     time_point asked_at;
+    bool is_made = false;
   };
 
   void on_located(std::uint64_t number, affinity::lookup_result result,

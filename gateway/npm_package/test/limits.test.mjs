@@ -149,7 +149,7 @@ it('the room of a lost key stays local for 10 s if a disconnect handler hangs', 
   }
   assert.equal(await evict(nothing), true);
   evict(never);
-  await assertCrossedAfter(10_000, () => collisions.mayLeave(['game']));
+  await assertCrossedAfter(10_000, () => !collisions.confines(['game']));
   assertWarning(/^limit_reached: .*handlers of a lost key take over 10 s/);
 });
 

@@ -93,7 +93,6 @@ it('the numbers and the version are those of the C++ headers', () => {
   assert.deepEqual(messages.lookupModes, numbered(enumerators('lookup_mode')));
   assert.deepEqual(messages.lookupResults, numbered(enumerators('lookup_result')));
   assert.deepEqual(messages.routeActions, numbered(enumerators('route_action')));
-  assert.deepEqual(messages.withholdActions, numbered(enumerators('withhold_action')));
   assert.deepEqual(messages.keyEvents, numbered(enumerators('key_event').map((name) => name.replace('_refusal', ''))));
   assert.deepEqual(messages.reasons, enumerators('disconnect_reason').map((name) => name.replaceAll('_', ' ')));
   assert.deepEqual([messages.linkVersion], namesIn('link_version = "(.*?)"'));

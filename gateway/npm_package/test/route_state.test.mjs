@@ -58,7 +58,7 @@ class Driver {
     for (let i = 0; i < actionsMax; i++) {
       const { verb, input, until } = this.state.next(this, this.now);
       assert.ok(until > this.now);
-      if (verb === 'rest' || verb === 'awaitHandover' || until < Infinity) return verb;
+      if (verb === 'rest' || verb.startsWith('awaitHand') || until < Infinity) return verb;
       this.perform(verb, input);
     }
     return 'busy';
@@ -95,6 +95,7 @@ for (const [name, steps, expected] of [
   ['a packet that has waited is checked again', 'connect admit flip:isPaused event:near swap:near flip:isPaused',
     'deliver1 move rest'],
   ['an event without a key waits for a load', 'connect admit flip:needsLoad ack event', 'deliver1 deliver2 load deliver3 rest'],
+  ['a disconnect waits for delayed handlers', 'connect admit event flip:delayedCall other', 'deliver1 deliver2 awaitHandlers'],
   ['a key that comes here cancels a move', 'connect admit begin:middleware event:far swap:far', 'deliver1 deliver2 rest'],
   ['a move waits for middleware', 'connect admit begin:middleware event:far wait:1999', 'deliver1 awaitEvents'],
   ['a move does not wait for ever', 'connect admit begin:middleware begin:ack event:far wait:2000', 'deliver1 move rest'],

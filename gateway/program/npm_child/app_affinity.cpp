@@ -91,14 +91,10 @@ void app_affinity::execute(const from_app::locate_key& message) {
   const account_id account = message.user.empty()
                                  ? address_account(identify(message.origin)->address())
                                  : user_account(message.user);
+  if (message.mode == affinity::lookup_mode::make) lost_keys_.emplace(message.key);
   table_.locate(std::string(message.key),
                 {message.number, message.mode, static_cast<std::uint64_t>(account) >> dropped_bits},
                 home_.now());
-  // The table decides a made key at once, and so before the application's next broadcast.
-  if (message.mode == affinity::lookup_mode::make) {
-    const auto holder = table_.holder_of(std::string(message.key));
-    if (holder && *holder != channel_.roster().self) lost_keys_.emplace(message.key);
-  }
   channel_.request_flush();
 }
 

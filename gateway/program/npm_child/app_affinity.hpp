@@ -39,8 +39,9 @@ class app_affinity final : private worker_channel::receiver,
   void execute(const from_app::route_input& message) { fronts_.execute(message); }
   void execute(const from_app::key_report& message);
 
-  /// Returns true if a room has the name of a key that the application has lost, and has not yet
-  /// released. On other nodes, that room belongs to the winner, so nothing for it may leave.
+  /// Returns true if a room has the name of a key that the application has lost and not yet
+  /// released, or has made and not yet won. On other nodes, that room belongs to the winner, so
+  /// nothing for it may leave.
   [[nodiscard]] bool names_lost_key(const name_list& rooms) const;
 
   /// Call it when the application has answered an `alive`.

@@ -126,11 +126,6 @@ void app_sessions::execute(const from_app::divert& message) const {
   if (const app_session* const session = find(message.session)) session->gate->divert();
 }
 
-void app_sessions::execute(const from_app::withhold& message) const {
-  if (const app_session* const session = find(message.session))
-    session->gate->withhold(message.action);
-}
-
 void app_sessions::execute(const from_app::await_drain& message) const {
   if (const app_session* const session = find(message.session)) session->gate->await_drain();
 }

@@ -75,7 +75,6 @@ class app_sessions final : public session_acceptor, private timer {
   void execute(const from_app::send& message);
   void execute(const from_app::close& message) const;
   void execute(const from_app::divert& message) const;
-  void execute(const from_app::withhold& message) const;
   void execute(const from_app::await_drain& message) const;
   void execute(const from_app::count_bytes& message) const;
 

@@ -525,16 +525,6 @@ struct drop_acks {
   friend void fields(auto& io, drop_acks& self) { io(self.socket); }
 };
 
-enum class withhold_action : std::uint8_t { begin, end, discard };
-
-/// Keeps a session's packets back while they may name a key that is not confirmed. Each `begin`
-/// needs an `end`. After `discard`, the client gets none of them, and no later one.
-struct withhold {
-  std::uint64_t session = 0;
-  withhold_action action{};
-  friend void fields(auto& io, withhold& self) { io(self.session, self.action); }
-};
-
 /// Says whether the application listens for gaps. While it does not, a gap makes its clients
 /// reconnect.
 struct listen_for_gaps {
@@ -549,7 +539,7 @@ using message =
                  credentials, count_bytes, set_tcp_option, translation, operator_result, name_user,
                  received, refusal, serve_keys, locate_key, hold_key, release_key, tell_worker,
                  open_guest, route_socket, route_input, key_report, pipe_flow, response_written,
-                 spare_readers, drop_acks, withhold, listen_for_gaps>;
+                 spare_readers, drop_acks, listen_for_gaps>;
 
 }  // namespace from_app
 

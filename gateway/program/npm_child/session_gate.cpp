@@ -41,19 +41,13 @@ send_status session_gate::send(std::span<const shared_frame> frames) {
 
 send_status session_gate::write(std::span<const shared_frame> frames) {
   if (session_ == nullptr) return send_status::closed;
-  if (is_discarding_) return send_status::queued;
   for (const shared_frame& frame : frames) sent_bytes_ += frame.size_bytes();
-  if (round_ == 0 && withhold_count_ == 0) return session_->send(frames);
-  if (withhold_count_ != 0 && held_bytes_ > withheld_bytes_max) {
-    log_limit(context_.home, "a client is closed, because 64 MiB wait for the vote on a new key");
-    has_lost_packet_ = true;
-    return send_status::over_limit;
-  }
+  if (round_ == 0) return session_->send(frames);
   for (const shared_frame& frame : frames) {
     held_frames_.push_back({round_, frame});
     held_bytes_ += frame.size_bytes();
   }
-  if (withhold_count_ != 0 || held_bytes_ <= held_bytes_max) return send_status::queued;
+  if (held_bytes_ <= held_bytes_max) return send_status::queued;
   return send_held(round_);
 }
 
@@ -86,21 +80,8 @@ send_status session_gate::send_held(std::uint64_t round) {
 
 void session_gate::release(std::uint64_t round) {
   std::erase(open_rounds_, round);
-  if (withhold_count_ != 0) return;
   const std::uint64_t last_ended = open_rounds_.empty() ? round_ : open_rounds_.front() - 1;
   if (session_ != nullptr && send_held(last_ended) == send_status::over_limit) check_budget();
-}
-
-void session_gate::withhold(from_app::withhold_action action) {
-  if (action == from_app::withhold_action::begin) {
-    ++withhold_count_;
-  } else if (action == from_app::withhold_action::discard) {
-    is_discarding_ = true;
-    held_frames_ = {};
-    held_bytes_ = 0;
-  } else if (withhold_count_ != 0 && --withhold_count_ == 0) {
-    release(/*round=*/0);
-  }
 }
 
 void session_gate::await_drain() {
@@ -152,7 +133,7 @@ void session_gate::check_budget() {
 
 void session_gate::close(disconnect_reason reason) {
   if (session_ == nullptr) return;
-  if (withhold_count_ == 0) (void)send_held(round_);
+  (void)send_held(round_);
   session_->close(reason);
 }
 

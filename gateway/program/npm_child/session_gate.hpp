@@ -9,8 +9,7 @@
 // packets. The gate outlives the session, because the application ends its sockets later.
 //
 // Runs on: the child's only lane.
-// Limits: beyond `held_bytes_max`, the held packets leave at once, unless the application withholds
-// them. A session is closed if a packet finds over `withheld_bytes_max` withheld, or if it is
+// Limits: beyond `held_bytes_max`, the held packets leave at once. A session is closed if it is
 // diverted and a packet finds the link full.
 #pragma once
 
@@ -38,7 +37,6 @@ struct gate_context {
 class session_gate final : public engine_session {
  public:
   static constexpr std::size_t held_bytes_max = 4U << 20U;
-  static constexpr std::size_t withheld_bytes_max = 64U << 20U;
 
   session_gate(gate_context& context, std::uint64_t number, engine_session& session);
 
@@ -54,9 +52,6 @@ class session_gate final : public engine_session {
     open_rounds_.clear();
     release(round_);
   }
-  /// Makes packets wait for the application, besides any round; see `from_app::withhold`. A close
-  /// drops them.
-  void withhold(from_app::withhold_action action);
   /// Returns true if all packets so far are in the session's queue, or have left that queue.
   [[nodiscard]] bool is_direct() const { return !is_diverted_ && held_frames_.empty(); }
   /// Sends the application one `drained`, as soon as no packet waits and a WebSocket or a poll
@@ -98,8 +93,6 @@ class session_gate final : public engine_session {
   bool is_diverted_ = false;
   bool has_lost_packet_ = false;
   bool awaits_drain_ = false;
-  bool is_discarding_ = false;
-  std::uint32_t withhold_count_ = 0;
   const std::uint8_t revision_;
   const session_id id_;
   gate_context& context_;

@@ -127,14 +127,10 @@ describe('responses with a key, and other ports', () => {
       const headers = await next(stream, 'response');
       return { status: headers[':status'], headers, body: await textOf(stream) };
     }
-    await maker.run(({ io }) => void io.on('barrier', (ack) => ack()));
     for (const ask of [() => arena.request(maker, '/new-case'), byHttp2]) {
       const [freeKey, usedKey] = [newKey(), newKey()];
-      // A child decides on a made key alone, so it must have heard that the key is used. The news of a made key leaves at once,
-      // before the barrier, whereas the use of a claimed key is announced a tick later.
       await installAt(other, { serve }, usedKey);
       assert.equal((await arena.request(other, '/new-case')).status, 200);
-      assert.equal((await other.run(({ io }) => io.serverSideEmitWithAck('barrier'))).length, 1);
       const outcomes = [[freeKey, 200, 'a', `{"code":"${freeKey}"}`], [usedKey, 503, undefined, 'the key is unavailable']];
       for (const [code, ...expected] of outcomes) {
         await installAt(maker, { serve }, code);

@@ -157,6 +157,25 @@ for (const [place, layout] of costlyLayouts) {
       assert.deepEqual(await movesAt(arena, front, key), ['stored']);
     }));
 
+    it('an event that waits for a load outlasts its client', alone({ ...settings, count: 1 }, async (arena, worker) => {
+      for (const leave of [(socket) => socket.disconnect(), (socket) => socket.io.engine.close()]) {
+        const key = storedKey();
+        const { id, socket } = await arena.connect(worker, { query: { game: key } });
+        await controlLoads(arena, key);
+        await worker.run(({ socketOf, gossamer }, id, key) => void socketOf(id).use((_, pass) => {
+          gossamer.release(key);
+          pass();
+        }), id, key);
+        socket.emit('note', 'last words');
+        await atGate(worker, key);
+        leave(socket);
+        await waitFor(() => worker.run(({ socketOf }, id) => socketOf(id)?.conn.router.isLost ?? true, id), 'the close');
+        await arena.openGate(key);
+        await recorded(worker, id, 'disconnect');
+        assert.deepEqual((await arena.history(id)).slice(-2).map(([, kind]) => kind), ['note', 'disconnect']);
+      }
+    }));
+
     it('a load that ends too late closes its key\'s clients', alone({ ...settings, count: 1 }, async (arena, worker) => {
       const key = storedKey('stored');
       await Promise.all([controlLoads(arena, key), recordWarnings(worker)]);

@@ -1,8 +1,6 @@
 // The situations in which a worker could confirm a change and then lose it. loads.test.mjs covers the rule `load`.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
-import { frontWaitMs } from '../../../gateway/npm_package/lib/affinity/sockets/guests.cjs';
 import { waitFor } from '../../lib/wait.mjs';
 import { barrier, each, range } from '../cluster/lib.mjs';
 import {
@@ -123,19 +121,7 @@ for (const [place, layout] of costlyLayouts) {
         assert.deepEqual(codes, [freeCode]);
       }));
 
-      it(`a client on ${name} that another worker closes gets no unconfirmed code`, shared(async (arena, front, holder) => {
-        const [code, client, codes] = [await keyAt(holder, ['live']), await arena.connect(front, transport), []];
-        const guest = client.socket.io.socket(`/game-${code}`);
-        await next(guest, 'connect');
-        client.socket.on('created', (game) => codes.push(game.code));
-        await front.run(({ socketOf }, id, code) => void socketOf(id).emit('created', { code: `gate:${code}` }), client.id, code);
-        await front.synced();
-        await holder.run(({ io }, code, id) => void io.of(`/game-${code}`).sockets.get(id).conn.close(), code, guest.id);
-        await disconnected(client);
-        assert.deepEqual(codes, []);
-      }));
-
-      it(`a kick by another worker waits for the code of a client on ${name}`, shared(async (arena, front, holder) => {
+      it(`a kick by another worker waits for an async rule on the code of a client on ${name}`, shared(async (arena, front, holder) => {
         const [key, code, client] = [await keyAt(holder), newKey(), await arena.connect(front, transport)];
         const [guest, codes, { id }] = [client.socket.io.socket(`/game-${key}`), [], client];
         await next(guest, 'connect');
@@ -144,8 +130,6 @@ for (const [place, layout] of costlyLayouts) {
         await front.run(({ socketOf }, id, code) => void socketOf(id).emit('created', { code: `gate:${code}` }), id, code);
         await holder.run(({ io }, key, id) => void io.of(`/game-${key}`).sockets.get(id).disconnect(true), key, guest.id);
         await recorded(front, id, 'disconnect');
-        if (name === 'polling') await delay(frontWaitMs + 100); // The vote may take longer than a guest waits for an answer.
-        await barrier([front, holder], []);
         await arena.openGate(code);
         assert.deepEqual([await reasons, codes], [['io server disconnect', 'io server disconnect'], [`gate:${code}`]]);
       }));
@@ -157,7 +141,7 @@ for (const [place, layout] of costlyLayouts) {
     };
     for (const [sender, send] of Object.entries(senders)) {
       for (const returnTime of ['before', 'during', 'after']) {
-        it(`a client that recovers ${returnTime} the vote gets only a free code from ${sender}`,
+        it(`a client that recovers ${returnTime} an async rule gets only a free code from ${sender}`,
           shared(async (arena, front, holder) => {
             const [liveCode, freeCode, codes, recoveries] = [await keyAt(holder, ['live']), newKey(), [], []];
             for (const code of [liveCode, freeCode]) {
@@ -167,21 +151,17 @@ for (const [place, layout] of costlyLayouts) {
                 await waitFor(() => socket.io.engine.readyState === 'closed', 'the end of the connection');
                 socket.connect();
               };
-              const recover = async () => {
-                await connectAgain();
-                await waitFor(() => front.run(({ socketOf }, id) => Boolean(socketOf(id)), id), 'the recovery');
-              };
               socket.on('created', (game) => codes.push(game.code));
               await barrier([front], [client]);
               await front.run(({ hooks, socketOf }, id) => { hooks[id] = socketOf(id); }, id);
               socket.io.engine.close();
               await recorded(front, id, 'disconnect');
-              if (returnTime === 'before') await recover();
+              if (returnTime === 'before') await connectAgain().then(() => next(socket, 'connect'));
               await front.run(send, id, `gate:${code}`);
-              if (returnTime === 'during') await recover();
+              if (returnTime === 'during') await connectAgain();
               await arena.openGate(code);
               if (code === liveCode) await recorded(front, code, 'keyLost');
-              if (code === liveCode || returnTime === 'after') await connectAgain();
+              if (returnTime === 'after' || (code === liveCode && returnTime === 'before')) await connectAgain();
               await waitFor(() => socket.connected, 'the return');
               await barrier([front], [client]);
               recoveries.push(client.id === id);
@@ -192,7 +172,7 @@ for (const [place, layout] of costlyLayouts) {
     }
 
     for (const [company, count] of Object.entries({ alone: 1, 'with a peer': 2 })) {
-      it(`io.close() waits for the vote on a code, ${company}`, alone({ ...layout, count }, async (arena, front) => {
+      it(`io.close() and the exit lose no code of an async rule, ${company}`, alone({ ...layout, count }, async (arena, front) => {
         const [code, client, codes] = [newKey(), await arena.connect(front), []];
         client.socket.on('created', (game) => codes.push(game.code));
         await front.run(({ io, socketOf }, id, code) => void setImmediate(() => {
@@ -204,7 +184,7 @@ for (const [place, layout] of costlyLayouts) {
       }));
     }
 
-    it('64 MiB may wait for the vote on a code, and more close the client', shared(async (arena, front, holder) => {
+    it('up to 32 MiB wait for an async rule', shared(async (arena, front, holder) => {
       async function codesBefore(partCount, code) {
         const [client, codes] = [await arena.connect(front), []];
         client.socket.on('created', (game) => codes.push(game.code));
@@ -216,9 +196,9 @@ for (const [place, layout] of costlyLayouts) {
         return codes;
       }
       const [liveCode, freeCode] = [await keyAt(holder, ['live']), newKey()];
-      assert.deepEqual([await codesBefore(8, liveCode), await codesBefore(8, freeCode)], [[], [freeCode]]);
-      assert.deepEqual(await codesBefore(65, `gate:${newKey()}`), []);
-      await front.app.process.says('limit reached: a client is closed, because 64 MiB wait for the vote on a new key');
+      assert.deepEqual(await codesBefore(8, `alias:${liveCode}`), []);
+      assert.deepEqual(await codesBefore(8, `alias:${freeCode}`), [`alias:${freeCode}`]);
+      assert.deepEqual(await codesBefore(33, `alias:${liveCode}`), [`alias:${liveCode}`]);
     }));
 
     it('a key that is made just after a claim is not confirmed', shared(async (arena, front, holder) => {
@@ -269,6 +249,61 @@ for (const [place, layout] of costlyLayouts) {
           assert.deepEqual([await client.ask('worker'), client.disconnects], [workers[0].pid, []]);
         }));
     }
+  });
+
+  describe(`a vote that a stopped child holds open, ${place}`, () => {
+    const shared = sharing({ ...layout, count: 3, options: { connectionStateRecovery: {} } });
+    const codesOf = ({ socket }, codes = []) => socket.on('created', ({ code }) => codes.push(code)) && codes;
+
+    /** Runs `action` while the children of these workers are stopped, and returns when they vote again. */
+    async function without(arena, maker, workers, action) {
+      const resumes = workers.map((worker) => arena.stage.pause(worker.child()));
+      await action().finally(() => resumes.forEach((resume) => resume()));
+      for (const worker of workers) await arena.assertHolder(await keyAt(worker), worker, [maker, worker]);
+    }
+
+    it('is not overtaken by a kick that follows the code', shared(async (arena, front, holder, other) => {
+      const [key, code, client] = [await keyAt(holder), newKey(), await arena.connect(front)];
+      const [guest, codes] = [client.socket.io.socket(`/game-${key}`), codesOf(client)];
+      await next(guest, 'connect');
+      await holder.run(({ io }, key, id) => void io.once('kick', () => io.of(`/game-${key}`).sockets.get(id).conn.close()),
+        key, guest.id);
+      await without(arena, front, [other], async () => {
+        await front.run(({ io, socketOf }, id, code) => socketOf(id).emit('created', { code }) && io.serverSideEmit('kick'),
+          client.id, code);
+        await disconnected(client);
+      });
+      assert.deepEqual(codes, [code]);
+    }));
+
+    it('is not overtaken by a client that recovers', shared(async (arena, front, ...others) => {
+      const [code, client] = [newKey(), await arena.connect(others[0])];
+      const [{ id, socket }, codes] = [client, codesOf(client)];
+      await barrier([front], [client]);
+      socket.io.engine.close();
+      await recorded(others[0], id, 'disconnect');
+      await without(arena, front, others, async () => {
+        await front.run(({ io }, id, code) => io.to(id).emit('created', { code }), id, code);
+      });
+      await next(socket.connect(), 'connect');
+      await barrier([front], [client]);
+      assert.deepEqual([codes, socket.recovered, await holds(front, code)], [[], true, false]);
+    }));
+
+    it('is not overtaken by io.emit, and refuses further keys at once', shared(async (arena, front, ...others) => {
+      const clients = await each([front, others[0]], (worker) => arena.connect(worker));
+      const codes = clients.map((client) => codesOf(client));
+      await without(arena, front, others, async () => {
+        // With a wait for each key, this call would outlast the patience of the test.
+        const keys = range(400).map(newKey);
+        await front.run(({ io }, keys) => keys.forEach((code) => io.emit('created', { code })), keys);
+        await recorded(front, keys.at(-1), 'keyLost');
+      });
+      const freeCode = newKey();
+      await front.run(({ io }, code) => io.emit('created', { code }), freeCode);
+      await barrier([front], clients);
+      assert.deepEqual(codes, [[freeCode], [freeCode]]);
+    }));
   });
 }
 

@@ -10,4 +10,4 @@ plant(key_table.cpp "!entry.terms.is_used," "!entry.terms.is_used && !planted(50
 # 503: a minority takes keys
 plant(key_table.cpp "= members.has_quorum" "= members.has_quorum || planted(503)")
 # 504: a claimant waits for no vote
-plant(key_table.cpp "(has_won(pending))" "(has_won(pending) || planted(504))")
+plant(key_table.cpp "(has_won(key, pending))" "(has_won(key, pending) || planted(504))")

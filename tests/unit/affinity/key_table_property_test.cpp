@@ -97,6 +97,8 @@ TEST(KeyTableProperty, NoDelayOrLossGivesAKeyTwoHoldersWhileTheRostersAgree) {
     random_cluster trial(seed);
     for (int i = 0; i < property_step_count; ++i) {
       trial.step();
+      if (trial.random.below(12) == 0)
+        trial.nodes.locate(trial.any_node(), trial.any_key(), lookup_mode::make);
       for (const std::string& key : contested_keys) {
         const node_numbers holders = trial.nodes.holders(key);
         ASSERT_LE(holders.size(), 1U);
@@ -112,39 +114,6 @@ TEST(KeyTableProperty, NoDelayOrLossGivesAKeyTwoHoldersWhileTheRostersAgree) {
     }
   }
   EXPECT_GT(release_count, 3 * property_seed_count);
-}
-
-TEST(KeyTableProperty, NoDelayOrLossTakesAMadeKeyFromItsConfirmedMakerWhileTheRostersAgree) {
-  std::size_t confirmed_count = 0;
-  for (std::uint64_t seed = 1; seed <= property_seed_count && !HasFailure(); ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
-    random_cluster trial(seed);
-    table_network& nodes = trial.nodes;
-    std::set<std::pair<std::size_t, std::string>> makings;
-    std::map<std::uint64_t, std::pair<std::size_t, std::string>> undecided;
-    std::vector<std::pair<std::size_t, std::string>> confirmed;
-    for (int i = 0; i < property_step_count; ++i) {
-      trial.step();
-      const std::pair making{trial.any_node(), "made" + std::to_string(i / 50)};
-      if (trial.random.below(10) == 0 && makings.insert(making).second) {
-        nodes.locate(making.first, making.second, lookup_mode::make);
-        undecided[nodes.locate(making.first, making.second, lookup_mode::confirm)] = making;
-      }
-      // The application gives a refused key up.
-      std::erase_if(undecided, [&](const auto& entry) {
-        const auto& [node, key] = entry.second;
-        const auto answer = nodes.answer(entry.first);
-        if (answer == nodes.held_by(node)) confirmed.push_back(entry.second);
-        if (answer && answer != nodes.held_by(node)) nodes.release(node, key);
-        return answer.has_value();
-      });
-    }
-    trial.heal_and_expect_agreement();
-    for (const auto& [node, key] : confirmed)
-      EXPECT_EQ(nodes.holders(key), node_numbers{node}) << key;
-    confirmed_count += confirmed.size();
-  }
-  EXPECT_GT(confirmed_count, 3 * property_seed_count);
 }
 
 TEST(KeyTableProperty, TheOldestUsedClaimSurvivesAnyPartitions) {

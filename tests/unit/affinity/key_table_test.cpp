@@ -52,41 +52,71 @@ TEST(KeyTable, WithdrawnClaimsOfARivalCauseFewNewClaims) {
   EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
 }
 
-TEST(KeyTable, OfTwoNodesThatMakeAKeyOnlyOneIsConfirmed) {
+TEST(KeyTable, OfTwoNodesThatMakeAKeyOnlyOneHoldsIt) {
   table_network nodes(3);
   --nodes[1].clock_us;
-  for (const std::size_t node : {0U, 1U}) nodes.locate(node, "game", lookup_mode::make);
-  const auto numbers = {nodes.locate(0, "game", lookup_mode::confirm),
-                        nodes.locate(1, "game", lookup_mode::confirm)};
-  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), std::nullopt);
+  const auto numbers = {nodes.locate(0, "game", lookup_mode::make),
+                        nodes.locate(1, "game", lookup_mode::make)};
+  EXPECT_EQ(nodes.holders("game"), node_numbers{});
   nodes.run();
   for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(1));
-  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+  EXPECT_TRUE(nodes[1].keys.at("game").is_used);
+  EXPECT_EQ(nodes[0].losses, key_losses{});
 }
 
-TEST(KeyTable, AConfirmedKeyCannotBeMadeElsewhere) {
+TEST(KeyTable, AMadeKeyTakesAnUnusedKeyOnlyWithTheConsentOfItsHolder) {
   table_network nodes(3);
-  nodes.ask(0, "game");
-  nodes.use(0, "game", nodes[0].keys.at("game"));
-  EXPECT_EQ(nodes.ask(0, "game", lookup_mode::confirm), nodes.held_by(0));
-  EXPECT_EQ(nodes.answer(nodes.locate(1, "game", lookup_mode::make)), nodes.held_by(0));
+  for (const char* key : {"yielded", "used", "frozen"}) nodes.ask(0, key);
+  EXPECT_EQ(nodes.ask(1, "yielded", lookup_mode::make), nodes.held_by(1));
+  nodes.use(0, "used", nodes[0].keys.at("used"));
+  EXPECT_EQ(nodes.ask(1, "used", lookup_mode::make), nodes.held_by(0));
+  EXPECT_EQ(nodes[0].losses, (key_losses{{"yielded", false}}));
+  nodes[0].is_frozen = true;
+  const auto number = nodes.locate(1, "frozen", lookup_mode::make);
+  nodes.run(key_table::make_timeout);
+  EXPECT_EQ(nodes.answer(number), unavailable_answer);
+  EXPECT_EQ(nodes.holders("frozen"), node_numbers{0});
 }
 
-TEST(KeyTable, ANewNodeConfirmsOnlyKeysThatNoEarlierNodeHas) {
+TEST(KeyTable, AKeyThatIsMadeDuringItsOwnClaimIsUsed) {
+  table_network nodes(2);
+  const auto numbers = {nodes.locate(0, "game"), nodes.locate(0, "game", lookup_mode::make)};
+  nodes.run();
+  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
+  EXPECT_TRUE(nodes[0].keys.at("game").is_used);
+}
+
+// Release 0.8 holds a made key at once, and then sends a claim and the hold together.
+TEST(KeyTable, AnswersTheConfirmationsOfTheLastRelease) {
+  table_network nodes(2);
+  nodes.ask(0, "used", lookup_mode::make);
+  nodes.ask(0, "unused");
+  const auto vote_on = [&](const std::string& key) {
+    const tenure terms{.since_us = 2 * nodes[0].clock_us, .is_used = true};
+    const key_update update{
+        .phase = node_phase::serving,
+        .changes = {{change_kind::claim, key, terms}, {change_kind::hold, key, terms}}};
+    nodes[0].table.receive(nodes.id(1), update, nodes.now);
+    nodes.flush(0);
+    return nodes[0].outboxes[nodes.id(1)].back().changes.front().kind;
+  };
+  EXPECT_EQ(vote_on("free"), change_kind::grant);
+  EXPECT_EQ(vote_on("used"), change_kind::defer);
+  EXPECT_EQ(vote_on("unused"), change_kind::defer);
+  EXPECT_EQ(vote_on("unused"), change_kind::grant);
+  EXPECT_EQ(nodes[0].table.holder_of("free"), nodes.id(1));
+  EXPECT_EQ(nodes[0].table.holder_of("used"), nodes.id(0));
+}
+
+TEST(KeyTable, ANewNodeMakesOnlyKeysThatNoEarlierNodeHas) {
   for (const bool has_roster : {false, true}) {
     table_network nodes(1);
-    nodes.ask(0, "game");
-    nodes.use(0, "game", nodes[0].keys.at("game"));
-    nodes.add().clock_us += 1'000'000;
-    nodes[1].roster.has_joined = has_roster;
+    nodes.ask(0, "game", lookup_mode::make);
+    nodes.add().roster.has_joined = has_roster;
     nodes.set_view(1, has_roster ? node_numbers{0} : node_numbers{});
-    const auto make = [&](const std::string& key) {
-      nodes.locate(1, key, lookup_mode::make);
-      return nodes.locate(1, key, lookup_mode::confirm);
-    };
-    const auto taken = make("game");
-    const auto free = make("free");
-    nodes.run(1s);
+    const auto taken = nodes.locate(1, "game", lookup_mode::make);
+    const auto free = nodes.locate(1, "free", lookup_mode::make);
+    nodes.run(key_table::make_timeout / 2);
     EXPECT_EQ(nodes.answer(taken), std::nullopt);
     nodes[1].roster.has_joined = true;
     nodes.join_all();
@@ -97,171 +127,74 @@ TEST(KeyTable, ANewNodeConfirmsOnlyKeysThatNoEarlierNodeHas) {
   }
 }
 
-TEST(KeyTable, ANodeThatCannotJoinConfirmsNoKey) {
-  table_network nodes(0);
-  nodes.add().roster.has_joined = false;
-  nodes.push_roster(0);
-  nodes.locate(0, "game", lookup_mode::make);
-  const auto number = nodes.locate(0, "game", lookup_mode::confirm);
-  nodes.run(key_table::lookup_timeout + 1s);
-  EXPECT_EQ(nodes.answer(number), unavailable_answer);
-}
-
-TEST(KeyTable, ANewNodeDoesNotDelayTheConfirmationsOfOthers) {
+TEST(KeyTable, ANewNodeDoesNotDelayTheMadeKeysOfOthers) {
   table_network nodes(1);
   nodes.add().is_frozen = true;
   nodes.join_all();
-  nodes.locate(0, "game", lookup_mode::make);
-  EXPECT_EQ(nodes.answer(nodes.locate(0, "game", lookup_mode::confirm)), nodes.held_by(0));
+  EXPECT_EQ(nodes.answer(nodes.locate(0, "game", lookup_mode::make)), nodes.held_by(0));
 }
 
-TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstConfirmation) {
+TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstMadeKey) {
   table_network nodes(3);
   nodes[2].is_frozen = true;
-  for (const char* key : {"first", "second"}) nodes.locate(0, key, lookup_mode::make);
-  const auto number = nodes.locate(0, "first", lookup_mode::confirm);
-  nodes.run(2 * key_table::vote_timeout);
+  const auto number = nodes.locate(0, "first", lookup_mode::make);
+  nodes.run(key_table::make_timeout);
   EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
-  EXPECT_EQ(nodes.ask(0, "second", lookup_mode::confirm), nodes.held_by(0));
-  EXPECT_EQ(nodes.ask(0, "free", lookup_mode::confirm), unavailable_answer);
+  EXPECT_EQ(nodes.ask(0, "second", lookup_mode::make), nodes.held_by(0));
 }
 
-TEST(KeyTable, OfTwoMakersThatCannotHearEachOtherOnlyOneIsConfirmed) {
-  for (const bool is_isolated : {false, true}) {
-    table_network nodes(3);
-    nodes.stalls = {{0, 1}, {1, 0}};
-    if (is_isolated) nodes.stalls = {{0, 1}, {1, 0}, {1, 2}, {2, 1}};
-    const auto make = [&](std::size_t node) {
-      nodes.locate(node, "game", lookup_mode::make);
-      return nodes.locate(node, "game", lookup_mode::confirm);
-    };
-    const auto first = make(0);
-    nodes.run();
-    const auto second = make(1);
-    nodes.run(2s);
-    EXPECT_EQ(nodes.answer(first), nodes.held_by(0));
-    EXPECT_EQ(nodes.answer(second), std::nullopt);
-    nodes.run(key_table::lookup_timeout);
-    EXPECT_EQ(nodes.answer(second), unavailable_answer);
-  }
+TEST(KeyTable, RefusesMadeKeysInTimeAndThenAtOnceWhileTooFewPeersAnswer) {
+  table_network nodes(2);
+  nodes[1].is_frozen = true;
+  const auto number = nodes.locate(0, "first", lookup_mode::make);
+  nodes.run(key_table::make_timeout);
+  EXPECT_EQ(nodes.answer(number), unavailable_answer);
+  EXPECT_EQ(nodes.answer(nodes.locate(0, "second", lookup_mode::make)), unavailable_answer);
+  nodes[1].is_frozen = false;
+  nodes.run();
+  EXPECT_EQ(nodes.ask(0, "first", lookup_mode::make), nodes.held_by(0));
 }
 
-TEST(KeyTable, AMakerThatWasCutOffDoesNotDisplaceAConfirmedKey) {
+TEST(KeyTable, OfTwoMakersThatCannotHearEachOtherOnlyOneHoldsTheKey) {
+  table_network nodes(3);
+  nodes.stalls = {{0, 1}, {1, 0}};
+  const auto first = nodes.locate(0, "game", lookup_mode::make);
+  nodes.run();
+  const auto second = nodes.locate(1, "game", lookup_mode::make);
+  nodes.run(1s);
+  EXPECT_EQ(nodes.answer(first), nodes.held_by(0));
+  EXPECT_EQ(nodes.answer(second), unavailable_answer);
+}
+
+TEST(KeyTable, AMakerThatWasCutOffDoesNotDisplaceALaterMaker) {
   table_network nodes(3);
   nodes.stalls = {{0, 1}, {1, 0}, {0, 2}, {2, 0}};
-  std::vector<std::uint64_t> numbers;
   for (const std::size_t node : {0U, 1U}) {
     nodes.locate(node, "game", lookup_mode::make);
-    numbers.push_back(nodes.locate(node, "game", lookup_mode::confirm));
     nodes.run(1s);
   }
   nodes.stalls.clear();
   nodes.run(1s);
-  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(1));
   EXPECT_EQ(nodes.holders("game"), node_numbers{1});
 }
-
-TEST(KeyTable, AMakerThatWasPausedDoesNotDisplaceAConfirmedKey) {
-  table_network nodes(3);
-  nodes.stalls = {{0, 1}, {0, 2}};
-  std::vector<std::uint64_t> numbers;
-  for (const std::size_t node : {0U, 1U}) {
-    nodes.locate(node, "game", lookup_mode::make);
-    numbers.push_back(nodes.locate(node, "game", lookup_mode::confirm));
-    nodes[0].is_frozen = true;
-    nodes.run(1s);
-  }
-  nodes[0].is_frozen = false;
-  nodes.stalls = {{2, 0}};
-  nodes.run();
-  for (const auto number : numbers) EXPECT_EQ(nodes.answer(number), nodes.held_by(1));
-  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
-}
-
-/// Nodes 0 and 1 make one key, in this order, while node 0 hears nobody. Only node 1 is confirmed.
-struct cut_maker {
-  cut_maker() {
-    nodes.stalls = {{0, 1}, {1, 0}, {0, 2}, {2, 0}, {0, 3}, {3, 0}};
-    for (const std::size_t node : {0U, 1U}) {
-      nodes.locate(node, "game", lookup_mode::make);
-      numbers.push_back(nodes.locate(node, "game", lookup_mode::confirm));
-      nodes.run(1s);
-    }
-    EXPECT_EQ(nodes.answer(numbers[1]), nodes.held_by(1));
-  }
-  /// Ends the cut between nodes 0 to 2, whose waiting messages are lost.
-  void heal() {
-    for (table_host& host : nodes.hosts) host.outboxes.clear();
-    nodes.stalls.clear();
-    nodes.join({0, 1, 2});
-    for (const std::size_t peer : {1U, 2U}) nodes[0].table.lost(nodes.id(peer));
-    nodes.run(1s);
-  }
-
-  table_network nodes{4};
-  std::vector<std::uint64_t> numbers;
-};
 
 // A firewall that rejects has left one silent peer in the roster, and that peer has ended since.
 TEST(KeyTable, DecidesNothingAloneInTheMomentBeforeItsPeersReturn) {
-  cut_maker trial;
-  table_network& nodes = trial.nodes;
+  table_network nodes(4);
+  nodes.stalls = {{0, 1}, {1, 0}, {0, 2}, {2, 0}, {0, 3}, {3, 0}};
   nodes.set_view(0, {3});
   nodes.run(2s);
-  nodes.locate(2, "other");
-  const auto claim_number = nodes.locate(0, "other");
+  nodes.locate(2, "game");
+  const auto number = nodes.locate(0, "game");
   nodes.run(1s);
   nodes.set_view(0, {});
   nodes.run();
-  trial.heal();
-  EXPECT_EQ(nodes.answer(trial.numbers[0]), nodes.held_by(1));
-  EXPECT_EQ(nodes.answer(claim_number), nodes.held_by(2));
-  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
-}
-
-TEST(KeyTable, AMakerThatWasCutOffWaitsForThePeersThatReturn) {
-  cut_maker trial;
-  table_network& nodes = trial.nodes;
-  nodes.set_view(0, {3});
-  nodes.run(2s);
-  nodes.set_view(0, {1, 2, 3});
-  nodes.run();
-  trial.heal();
-  EXPECT_EQ(nodes.answer(trial.numbers[0]), nodes.held_by(1));
-  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
-}
-
-TEST(KeyTable, OfTwoConfirmedKeysInAPartitionTheEarlierConfirmedOneStays) {
-  cut_maker trial;
-  table_network& nodes = trial.nodes;
-  nodes.set_view(0, {});
-  nodes.run(2s);
-  EXPECT_EQ(nodes.answer(trial.numbers[0]), nodes.held_by(0));
-  trial.heal();
-  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
-}
-
-// The roster of a node behind a firewall that rejects shrinks before its quorum ends.
-TEST(KeyTable, ConfirmsNoMadeKeyBelowTheMinimum) {
-  table_network nodes(1);
-  nodes[0].table.set_members_min(2);
-  nodes.locate(0, "game", lookup_mode::make);
-  const auto number = nodes.locate(0, "game", lookup_mode::confirm);
+  for (table_host& host : nodes.hosts) host.outboxes.clear();
+  nodes.stalls.clear();
+  nodes.join({0, 1, 2});
+  for (const std::size_t peer : {1U, 2U}) nodes[0].table.lost(nodes.id(peer));
   nodes.run(1s);
-  nodes[0].roster.has_quorum = false;
-  nodes.push_roster(0);
-  nodes.run();
-  EXPECT_EQ(nodes.answer(number), unavailable_answer);
-}
-
-TEST(KeyTable, AConfirmationSurvivesTheLossOfItsMessages) {
-  table_network nodes(2);
-  nodes.locate(0, "game", lookup_mode::make);
-  const auto number = nodes.locate(0, "game", lookup_mode::confirm);
-  nodes[0].outboxes.clear();
-  nodes[0].table.lost(nodes.id(1));
-  nodes.run();
-  EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
+  EXPECT_EQ(nodes.answer(number), nodes.held_by(2));
 }
 
 TEST(KeyTable, OnlyItsHolderReleasesAKey) {
@@ -307,7 +240,8 @@ TEST(KeyTable, ClaimantsThatCannotHearEachOtherDoNotBothWin) {
 TEST(KeyTable, AVoteThatIsAskedForAgainGetsItsFullTime) {
   table_network nodes(5);
   nodes.stalls = {{4, 0}, {4, 2}, {4, 3}};  // Only node 1 learns of the key.
-  nodes.ask(4, "game", lookup_mode::make);
+  nodes.use(4, "game", {});
+  nodes.run();
   nodes.locate(0, "game");
   nodes.run(1s);
   nodes[1].table.lost(nodes.id(0));
@@ -336,7 +270,7 @@ TEST(KeyTable, AnOldClaimWaitsForANewPeer) {
 TEST(KeyTable, ItsOwnPauseMakesNoPeerSilent) {
   table_network nodes(3);
   const auto number = nodes.locate(0, "game");
-  nodes.locate(2, "game", lookup_mode::make);
+  nodes.use(2, "game", {});
   nodes.deliver(0, 1);
   nodes[0].is_frozen = true;
   nodes.run(1s);
@@ -355,7 +289,8 @@ TEST(KeyTable, AVoteDoesNotPassToALaterClaim) {
   };
   EXPECT_EQ(vote_on(1), change_kind::grant);
   EXPECT_EQ(vote_on(1), change_kind::grant);
-  nodes.ask(2, "game", lookup_mode::make);
+  nodes.use(2, "game", {});
+  nodes.run();
   EXPECT_EQ(vote_on(2), change_kind::defer);
 }
 
@@ -440,52 +375,21 @@ TEST(KeyTable, TheKeysOfACrashedNodeAreFreeAfterTheOrphanTime) {
   EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
 }
 
-TEST(KeyTable, AMadeKeyIsNotConfirmedWhileItsOrphanMayReturn) {
+// Only node 0 knows the orphan of node 1, whose application returns as node 2.
+TEST(KeyTable, NobodyMakesAKeyWhileItsOrphanMayReturn) {
   table_network nodes(2);
-  for (const char* key : {"kept", "ended"}) {
-    nodes.ask(1, key);
-    nodes.use(1, key, nodes[1].keys.at(key));
-  }
-  nodes.run();
+  nodes.ask(1, "game", lookup_mode::make);
   nodes.add();
-  nodes.join({0, 2});
-  const auto make = [&](const std::string& key) {
-    nodes.locate(0, key, lookup_mode::make);
-    return nodes.locate(0, key, lookup_mode::confirm);
-  };
-  const auto kept_number = make("kept");
-  const auto ended_number = make("ended");
-  nodes.run(3s, 100ms);
-  nodes.use(2, "kept", nodes[1].keys.at("kept"), 1);
-  nodes.run(key_table::orphan_time_max - 2s, 100ms);
-  EXPECT_EQ(nodes.answer(kept_number), nodes.held_by(2));
-  EXPECT_EQ(nodes.answer(ended_number), nodes.held_by(0));
-}
-
-// Only node 0 knows the orphans of node 1, whose application returns as node 2.
-TEST(KeyTable, ANewNodeConfirmsNoMadeKeyWhileAPeerKnowsItsOrphan) {
-  table_network nodes(2);
-  for (const char* key : {"kept", "ended"}) {
-    nodes.ask(1, key);
-    nodes.use(1, key, nodes[1].keys.at(key));
-  }
-  nodes.run();
-  nodes.add();
-  nodes.add().clock_us += 1'000'000;
-  nodes[3].table.set_phase(node_phase::serving);
+  nodes.add().table.set_phase(node_phase::serving);
   nodes.join({0, 2, 3});
   nodes.run();
-  const auto make = [&](const std::string& key) {
-    nodes.locate(3, key, lookup_mode::make);
-    return nodes.locate(3, key, lookup_mode::confirm);
-  };
-  const auto kept_number = make("kept");
-  const auto ended_number = make("ended");
-  nodes.run(3s, 100ms);
-  nodes.use(2, "kept", nodes[1].keys.at("kept"), 1);
-  nodes.run(key_table::orphan_time_max - 1s, 100ms);
-  EXPECT_EQ(nodes.answer(kept_number), nodes.held_by(2));
-  EXPECT_EQ(nodes.answer(ended_number), nodes.held_by(3));
+  for (const std::size_t node : {0U, 3U}) {
+    const auto number = nodes.locate(node, "game", lookup_mode::make);
+    nodes.run(1s);
+    EXPECT_EQ(nodes.answer(number), unavailable_answer);
+  }
+  nodes.run(key_table::orphan_time_max, 100ms);
+  EXPECT_EQ(nodes.ask(3, "game", lookup_mode::make), nodes.held_by(3));
 }
 
 TEST(KeyTable, OrphansWaitForAStartingNodeButNotForever) {
@@ -564,7 +468,7 @@ TEST(KeyTable, TheOlderUsedClaimSurvivesAPartitionAlthoughAClockIsBehind) {
 TEST(KeyTable, LateNewsOfAReleasedKeyDoesNotDisplaceItsNextHolder) {
   table_network nodes(3);
   nodes.stalls = {{0, 2}};
-  nodes.ask(0, "game", lookup_mode::make);
+  nodes.use(0, "game", {});
   nodes.release(0, "game");
   nodes.locate(2, "game");
   nodes.run(1s);

@@ -92,15 +92,8 @@ function adapterClass(InMemoryAdapter, integration) {
    */
   const payloadOf = (nsp, message) => pack({ server: lifetime.name.text, nsp: nsp.name, ...message });
 
-  /**
-   * Calls `send` unless the rooms must stay local, and perhaps only after a vote; see affinity/sockets/collisions.cjs.
-   * @type {<Result>(selection: Selection, send: () => Result, fallback: Result) => Result | Promise<Awaited<Result>>}
-   */
-  const unlessConfined = ({ rooms }, send, fallback) => {
-    const verdict = integration.affinity?.collisions.mayLeave(rooms) ?? true;
-    const act = (/** @type {boolean} */ mayLeave) => (mayLeave ? send() : fallback);
-    return typeof verdict === 'boolean' ? act(verdict) : verdict.then((mayLeave) => Promise.resolve(act(mayLeave)));
-  };
+  /** @type {(selection: Selection) => boolean | undefined} true if the rooms must stay local; see collisions.cjs */
+  const isConfined = ({ rooms }) => integration.affinity?.collisions.confines(rooms);
 
   // Existing adapters get this class too, so it has no fields, and `init` does the work of a constructor.
   return class GossamerAdapter extends InMemoryAdapter {
@@ -202,10 +195,7 @@ function adapterClass(InMemoryAdapter, integration) {
     /** @type {(packet: Packet, selection: Selection, isLocal: boolean) => void} */
     send(packet, selection, isLocal) {
       if (!this.isWrapped) return this.broadcastByChild(packet, selection, isLocal);
-      if (!isLocal) {
-        const message = messageOf(this, packet, selection);
-        unlessConfined(selection, () => this.notifyPeers(message), undefined);
-      }
+      if (!isLocal && !isConfined(selection)) this.notifyPeers(messageOf(this, packet, selection));
       return super.broadcast(packet, selection);
     }
 
@@ -262,8 +252,7 @@ function adapterClass(InMemoryAdapter, integration) {
       /** @type {Outcome} */
       const outcome = { isComplete: true, items: [], missing: [] };
       if (this.isWrapped) {
-        const ask = () => askThroughPeers(this, { type: eventType, data }, selection);
-        return unlessConfined(selection, ask, Promise.resolve(outcome));
+        return isConfined(selection) ? Promise.resolve(outcome) : askThroughPeers(this, { type: eventType, data }, selection);
       }
       const id = firstClusterAckId + (ackCount++ % firstClusterAckId);
       const frames = asList(this.encoder.encode({ type: eventType, data, nsp: this.nsp.name, id }));
@@ -401,9 +390,9 @@ function adapterClass(InMemoryAdapter, integration) {
      */
     fetchSockets(selection) {
       const local = super.fetchSockets(selection);
-      if (selection.flags?.local || integration.servingChild?.hasCluster === false) return local;
+      if (selection.flags?.local || integration.servingChild?.hasCluster === false || isConfined(selection)) return local;
       const message = { fetch: { rooms: selection.rooms, except: selection.except } };
-      const remote = unlessConfined(selection, () => this.askAllPeers(message, selection.flags?.timeout), Promise.resolve([]));
+      const remote = this.askAllPeers(message, selection.flags?.timeout);
       return Promise.all([local, remote]).then(([ownSockets, answers]) => ownSockets.concat(...answers));
     }
 

@@ -1,6 +1,7 @@
 // Affinity by key for one Socket.IO server: one worker, the holder, serves all sockets and requests of a key. This file connects
 // the parts in this folder with the server, its classes and its child. Without rules, none of them is loaded.
 'use strict';
+const { randomUUID } = require('node:crypto');
 const { setImmediate } = require('node:timers');
 const { performance } = require('node:perf_hooks');
 const { guard, unguarded } = require('../base/faults.cjs');
@@ -44,23 +45,24 @@ const classHooks = {
     const affinity = socket.conn.router?.affinity;
     if (!affinity?.rules.sent) return;
     const { id, nsp } = socket;
-    const vote = affinity.onSent(event, () => {
+    affinity.onSent(event, () => {
       const receiver = nsp.sockets.get(id) ?? socket; // The event of an ended socket reaches the one that has recovered.
-      return [receiver.conn.routeOf(receiver)];
+      return { routes: [receiver.conn.routeOf(receiver)], audience: { namespace: nsp.name, rooms: new Set([id]) } };
     });
-    if (vote) affinity.collisions.withholdFromSessions({ namespace: nsp.name, rooms: new Set([id]) }, vote);
   },
-  broadcast({ adapter, rooms, exceptRooms: except }, event) {
+  broadcast(operator, event) {
+    const { adapter, rooms, exceptRooms: except } = operator;
     const affinity = affinities.get(adapter.nsp?.server);
     affinity?.strayBroadcasts.check(adapter.nsp, rooms, except);
-    const vote = affinity?.onSent(event, () => {
+    const isRefused = affinity?.onSent(event, () => {
       /** @type {(SocketRoute | undefined)[]} */
       const routes = [];
-      if (rooms.size === 0) return routes; // An event for all sockets ties none of them to its key.
+      if (rooms.size === 0) return { routes }; // An event for all sockets ties none of them to its key.
       adapter.apply({ rooms, except }, (/** @type {Socket} */ socket) => routes.push(socket.conn.routeOf(socket)));
-      return routes;
+      return { routes, audience: { namespace: adapter.nsp.name, rooms, except } };
     });
-    if (vote && rooms.size > 0) affinity?.collisions.withholdFromSessions({ namespace: adapter.nsp.name, rooms, except }, vote);
+    // The event goes to an empty room instead, so that its ack is still called.
+    return isRefused ? Object.assign(Object.create(operator), { rooms: new Set([randomUUID()]) }) : operator;
   },
 };
 
@@ -82,7 +84,7 @@ class Affinity {
   assumeIdentity = assumeIdentity;
   /** @type {Entrance[]} one for each port of the server */
   #entrances = [];
-  /** @type {WeakSet<import('./keys/keys.cjs').HeldKey>} the keys of whose use all workers have heard */
+  /** @type {WeakSet<import('./keys/keys.cjs').HeldKey>} the keys of whose use the child has heard */
   #confirmedEntries = new WeakSet();
   #delayedClose = new DelayedClose();
   #integration;
@@ -111,8 +113,7 @@ class Affinity {
     this.workers.handlers.set('kick', (note) => onKick(this, note));
     this.workers.handlers.set('kicked', (note) => onKicked(this, note));
     for (const [engine, server] of lifetime.engines) this.serve(engine, server);
-    wrap(io, 'close', (_, close, args) => this.#delayedClose.after(this.handover.beforeStop(), () =>
-      this.#delayedClose.after(this.collisions.whenDecided(), () => close.apply(io, args))));
+    wrap(io, 'close', (_, close, args) => this.#delayedClose.after(this.handover.beforeStop(), () => close.apply(io, args)));
     delayStops();
   }
 
@@ -212,26 +213,30 @@ class Affinity {
   // -- keys --
 
   /**
-   * Applies the rule `sent` to an event of the server, before it is sent.
+   * Applies the rule `sent` to an event of the server, before it is sent. The thread waits for the vote on a new key, so nothing
+   * overtakes that vote. The link waits for the result of an async rule.
    * @param {unknown[]} event
-   * @param {() => (SocketRoute | undefined)[]} findReceivers names the sockets that use the key from now on
+   * @param {() => { routes: (SocketRoute | undefined)[], audience?: import('./sockets/collisions.cjs').Audience }} findReceivers
+   *   The routes use the key from now on.
    * @param {Connection} [formerReceiver] gets the event although its socket has moved away
-   * @returns {Promise<unknown> | undefined} the vote for which the event waits. It resolves to a refusal if it is lost.
+   * @returns {boolean} true if the key is refused, and the receivers at this worker are cut off
    */
   onSent(event, findReceivers, formerReceiver) {
     const result = keyOf(this.rules, 'sent', event);
-    if (!result) return undefined;
-    const routes = findReceivers().flatMap((route) => route ?? []);
+    if (!result) return false;
+    const receivers = findReceivers();
+    const routes = receivers.routes.flatMap((route) => route ?? []);
     const make = (/** @type {string} */ key) => {
       if (key) this.keys.make(key, claimantOf(routes[0]?.router.request, routes[0]?.socket));
       const entry = this.keys.held.get(key);
       if (entry) for (const route of routes) guard(route.router.conn, () => route.join(entry));
-      return entry?.vote;
+      if (!entry?.isUnconfirmed) return false;
+      this.collisions.cutOff(formerReceiver ? [formerReceiver] : routes.map(({ router }) => router.conn), receivers.audience);
+      return true;
     };
-    const vote = typeof result === 'string' ? make(result)
-      : result.then(make, (failure) => void this.keys.noteRefusal(failure, ''));
-    if (vote) this.collisions.withhold(formerReceiver ? [formerReceiver] : routes.map(({ router }) => router.conn), vote);
-    return vote;
+    if (typeof result === 'string') return make(result);
+    result.then(make, (failure) => this.keys.noteRefusal(failure, '')).finally(this.workers.child?.link.addBarrier());
+    return false;
   }
 
   /** @type {(key: string, socket?: Socket) => Promise<boolean>} */
@@ -253,9 +258,10 @@ class Affinity {
     }
     if (typeof holder === 'string') return false;
     this.keys.use(holder);
-    // Until the other workers know that the key is used, any of them can make it.
+    // Until the child knows that the key is used, it yields the key to any worker that makes it.
     if (!this.#confirmedEntries.has(holder)) {
-      if (await this.keys.confirm(key)) this.#confirmedEntries.add(holder);
+      await this.keys.locate(key);
+      this.#confirmedEntries.add(holder);
       return this.claim(key, socket);
     }
     socket?.conn.routeOf(socket)?.join(holder);

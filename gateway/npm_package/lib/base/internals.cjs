@@ -328,7 +328,7 @@ function dropEvent(socket, event) {
 /**
  * @typedef {object} AffinityHooks
  * @property {(socket: Socket, event: unknown[]) => void} sent
- * @property {(operator: BroadcastOperator, event: unknown[]) => void} broadcast
+ * @property {(operator: BroadcastOperator, event: unknown[]) => BroadcastOperator} broadcast returns the one that emits
  */
 
 /**
@@ -390,8 +390,7 @@ function patchForAffinity({ prototypes: { BroadcastOperator, Client, Namespace, 
     return emit.apply(this, event);
   };
   BroadcastOperator.emit = function (/** @type {unknown[]} */ ...event) {
-    hooks.broadcast(this, event);
-    return broadcast.apply(this, event);
+    return broadcast.apply(hooks.broadcast(this, event), event);
   };
 }
 

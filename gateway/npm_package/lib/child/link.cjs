@@ -7,6 +7,7 @@
 //
 // Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
 // that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
+// A barrier gives way when `blockBytes` wait behind it, and when the link or the process ends.
 'use strict';
 const { readSync, writeSync } = require('node:fs');
 const { Socket } = require('node:net');
@@ -51,6 +52,10 @@ class Link {
   /** @type {Buffer[]} */
   #unsent = [];
   #unsentBytes = 0;
+  /** @type {{ isLifted: boolean, batches: Buffer[] }[]} each barrier with the batches between it and the next one */
+  #barriers = [];
+  #barredBytes = 0;
+  #isAhead = false;
   /** @type {{ adapter: OwnAdapter, selection: Selection }[]} the latest broadcasts of this tick */
   tickBroadcasts = [];
   /** The number of the batch that is being written. */
@@ -155,6 +160,7 @@ class Link {
    * @param {number} timeoutMs
    */
   readUntil(isDone, timeoutMs) {
+    this.#passBarriers(!this.#isAhead);
     this.#listener.beforeBlocking();
     for (const deadline = performance.now() + timeoutMs; !isDone() && performance.now() < deadline;) {
       this.flush();
@@ -232,18 +238,14 @@ class Link {
 
   /** True if `flushNow` would end the batch, and no earlier batch waits in this process. */
   get isPrompt() {
-    return this.#holdCount === 0 && !this.#holdsTick && this.#unsentBytes === 0 && !this.#isEnding;
+    return this.#holdCount === 0 && !this.#holdsTick && this.#unsentBytes + this.#barriers.length === 0 && !this.#isEnding;
   }
 
   /** Lets the child know of the messages so far before this call returns. Call this after a change of rooms. */
   announce() {
     this.#owesPiece = this.#holdCount + this.#changeDepth > 0;
     if (this.#owesPiece) return;
-    if (this.#writer.size > 0) {
-      if (this.#pieceBytes === 0) this.#firstPieceAt = performance.now();
-      this.#pieceBytes += this.#writer.size;
-      this.#enqueue(this.#writer.take(true));
-    }
+    this.#endPiece();
     if (this.#unsentBytes === 0 || this.#hasStuckBacklog) return;
     for (const deadline = performance.now() + backlogWaitMs; this.#unsentBytes > 0 && performance.now() < deadline;) {
       if (!this.#writeUnsent()) this.#block(socketEvents.writable, Math.max(0, deadline - performance.now()));
@@ -321,11 +323,53 @@ class Link {
     }
   }
 
+  /** Keeps all later messages in this process until the result is called. */
+  addBarrier() {
+    this.#endPiece();
+    const barrier = { isLifted: false, batches: [] };
+    this.#barriers.push(barrier);
+    return () => {
+      barrier.isLifted = true;
+      this.#planFlush();
+    };
+  }
+
+  /**
+   * @template Result
+   * @param {() => Result} write makes messages that pass the barriers
+   */
+  ahead(write) {
+    this.flush();
+    this.#isAhead = true;
+    try {
+      return write();
+    } finally {
+      this.#endBatch();
+      this.#isAhead = false;
+    }
+  }
+
+  /** @param {boolean} passesAll is false if the first barrier that is not lifted stays, with all behind it */
+  #passBarriers(passesAll) {
+    const count = passesAll ? -1 : this.#barriers.findIndex(({ isLifted }) => !isLifted);
+    for (const batch of this.#barriers.splice(0, count < 0 ? Infinity : count).flatMap(({ batches }) => batches)) {
+      this.#barredBytes -= batch.length;
+      this.#send(batch);
+    }
+  }
+
   #endTurn = () => {
     this.#willFlush = false;
     this.#lastFrames = undefined;
     this.flush();
   };
+
+  #endPiece() {
+    if (this.#writer.size === 0) return;
+    if (this.#pieceBytes === 0) this.#firstPieceAt = performance.now();
+    this.#pieceBytes += this.#writer.size;
+    this.#enqueue(this.#writer.take(true));
+  }
 
   #endBatch() {
     if (this.#pieceBytes + this.#writer.size === 0) return;
@@ -335,6 +379,7 @@ class Link {
   }
 
   flush() {
+    if (this.#barriers.length > 0) this.#passBarriers(this.#barredBytes > blockBytes);
     this.#endBatch();
     if (this.#unsentBytes === 0) return;
     if (this.#unsentBytes > blockBytes) this.drain(blockBytes / 2);
@@ -350,6 +395,13 @@ class Link {
 
   /** @param {Buffer} batch */
   #enqueue(batch) {
+    if (this.#barriers.length === 0 || this.#isAhead) return this.#send(batch);
+    this.#barriers.at(-1)?.batches.push(Buffer.from(batch));
+    this.#barredBytes += batch.length;
+  }
+
+  /** @param {Buffer} batch */
+  #send(batch) {
     const writtenBytes = this.#unsentBytes === 0 ? this.#write(batch) : 0;
     if (writtenBytes === batch.length) return;
     this.#unsent.push(Buffer.from(batch.subarray(writtenBytes)));
@@ -405,6 +457,7 @@ class Link {
 
   /** Tells the child to stop after the messages so far. Its last responses are still read. */
   end() {
+    this.#passBarriers(true);
     this.flush();
     this.#isEnding = true;
     this.#writeUnsent();
@@ -417,6 +470,7 @@ class Link {
 
   /** Blocks until all messages are written, and closes the link. This is for a process that is about to end. */
   close() {
+    this.#passBarriers(true);
     this.drain();
     this.abort();
   }

@@ -10,7 +10,7 @@ const toChild = Object.freeze({
   requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25, translation: 26,
   operatorResult: 27, nameUser: 28, received: 29, refusal: 30, serveKeys: 31, locateKey: 32, holdKey: 33, releaseKey: 34,
   tellWorker: 35, openGuest: 36, routeSocket: 37, routeInput: 38, keyReport: 39, pipeFlow: 40, responseWritten: 41,
-  spareReaders: 42, dropAcks: 43, withhold: 44, listenForGaps: 45,
+  spareReaders: 42, dropAcks: 43, listenForGaps: 44,
 });
 const fromChild = Object.freeze({
   text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,
@@ -22,15 +22,14 @@ const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnec
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
 const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4, sent: 5 });
 const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6, lost: 7 });
-const lookupModes = Object.freeze({ spread: 0, claim: 1, make: 2, confirm: 3 });
+const lookupModes = Object.freeze({ spread: 0, claim: 1, make: 2 });
 const lookupResults = Object.freeze({ held: 0, offered: 1, overLimit: 2, unavailable: 3 });
 const routeActions = Object.freeze({ pause: 0, take: 1, giveBack: 2 });
-const withholdActions = Object.freeze({ begin: 0, end: 1, discard: 2 });
 const keyEvents = Object.freeze({ joined: 0, restored: 1, moved: 2, conflict: 3, rule: 4, limit: 5, unavailable: 6 });
 const reasons = ['transport error', 'transport close', 'forced close', 'ping timeout', 'parse error', 'server shutting down',
   'forced server close', 'client namespace disconnect', 'server namespace disconnect'];
 
 module.exports = {
   commandKinds, emitterKinds, fromChild, keyEvents, linkVersion, lookupModes, lookupResults, queryKinds, reasons, routeActions,
-  tcpOptions, toChild, withholdActions,
+  tcpOptions, toChild,
 };

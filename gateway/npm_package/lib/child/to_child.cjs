@@ -248,11 +248,6 @@ class ToChild {
     this.#begin(toChild.keyReport).number(event).text(key).text(user).text(socketId).text(holder);
   }
 
-  /** @type {(session: number, action: number) => void} */
-  withhold(session, action) {
-    this.#begin(toChild.withhold).number(session).number(action);
-  }
-
   /** @type {(pipe: number, offersLink: boolean, readBytes: number) => void} */
   pipeFlow(pipe, offersLink, readBytes) {
     this.#begin(toChild.pipeFlow).number(pipe).flag(offersLink).number(readBytes);

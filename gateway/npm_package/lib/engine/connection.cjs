@@ -492,9 +492,8 @@ class Connection extends EventEmitter {
       this.child.link.toChild.close(this.#number, reasons.indexOf(reason));
       this.#forget();
     };
-    const { pendingKick, pendingVotes } = this.router ?? {};
-    if (pendingVotes) pendingVotes.then(() => this.#unlink(reason));
-    else if (pendingKick) pendingKick.then(sendClose, sendClose);
+    const pendingKick = this.router?.pendingKick;
+    if (pendingKick) pendingKick.then(sendClose, sendClose);
     else if (this.#awaitsEvents) this.child.afterRoundTrip(sendClose);
     else sendClose();
   }

@@ -8,7 +8,7 @@ const { adopt } = require('../engine/accepted.cjs');
 const { Commands } = require('../adapter/commands.cjs');
 const { CommandWaits } = require('../child/command_waits.cjs');
 const { Connection } = require('../engine/connection.cjs');
-const { captureContext } = require('../base/context.cjs');
+const { captureContext, withoutContext } = require('../base/context.cjs');
 const { guard } = require('../base/faults.cjs');
 const { checkClasses, classFilterListeners } = require('../base/filters.cjs');
 const { applicationName } = require('../process/groups.cjs');
@@ -302,10 +302,18 @@ class Child {
    */
   awaitAtExit(number, timeoutMs) {
     if (!this.#waiting.has(number)) return;
-    const { unsettledOutcomes } = this.#inbox;
     this.#inbox.isExiting = true;
-    this.link.readUntil(() => unsettledOutcomes.has(number), timeoutMs);
-    this.settle(number, unsettledOutcomes.get(number));
+    this.settle(number, this.peek(number, timeoutMs));
+  }
+
+  /**
+   * Blocks until the outcome of a request has come, and returns it. The request is still settled in its turn.
+   * @type {(number: number, timeoutMs: number) => Answer | undefined}
+   */
+  peek(number, timeoutMs) {
+    const { unsettledOutcomes } = this.#inbox;
+    withoutContext(() => this.link.readUntil(() => unsettledOutcomes.has(number), timeoutMs));
+    return unsettledOutcomes.get(number);
   }
 
   /** Blocks until the process has ended, or for `childExitMs`. */

@@ -55,7 +55,7 @@ function deliver(conn, packets) {
 class Inbox {
   /** While the process exits, messages are still read and translated, but only the responses to polling clients are executed. */
   isExiting = false;
-  /** @type {Map<number, import('./child.cjs').Outcome>} the outcomes that have been read, by the number of their request */
+  /** @type {Map<number, import('./child.cjs').Answer>} the outcomes and locations that have been read, by the number of their request */
   unsettledOutcomes = new Map();
   #child;
   /** @type {Run | undefined} the latest message, if it is a run that still waits */
@@ -224,12 +224,9 @@ class Inbox {
         const claim = read.claimed(fields);
         return () => child.settle(claim.socket, claim);
       }
-      case fromChild.keyLocated: {
-        const { number, result, worker } = read.keyLocated(fields);
-        return () => child.settle(number, { result, worker });
-      }
+      case fromChild.keyLocated:
       case fromChild.outcome: {
-        const outcome = read.outcome(fields);
+        const outcome = kind === fromChild.outcome ? read.outcome(fields) : read.keyLocated(fields);
         this.unsettledOutcomes.set(outcome.number, outcome);
         return () => {
           if (this.unsettledOutcomes.delete(outcome.number)) child.settle(outcome.number, outcome);

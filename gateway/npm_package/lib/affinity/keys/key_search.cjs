@@ -13,10 +13,14 @@ const { keySearchMs } = require('../../base/timeouts.cjs');
 const retryMsMax = 200;
 /** Keeps a blocked worker from delaying a new key. */
 const offerTimeoutMs = 250;
+/** The child ends a vote after half a second. This keeps a child that hangs from blocking the thread. */
+const voteWaitMs = 1000;
 
 class KeySearch {
   /** @type {Set<string>} the workers whose answer to the offer of a key is overdue */
   #slowWorkers = new Set();
+  /** True while the answer to a vote is overdue, so that further votes do not block the thread in vain. */
+  #isChildSlow = false;
   #keys;
   #workers;
 
@@ -42,17 +46,29 @@ class KeySearch {
   }
 
   /**
-   * Asks all workers about a key that this one holds, or has just made. If the child ends meanwhile, the next one asks again.
-   * @type {(key: string, claimant: Claimant, isMade?: boolean) => Promise<Location | undefined>} nothing if no child runs
+   * Claims a key that the application has made, and blocks the thread for the vote. So `onWin` runs within this call, unless the
+   * child is starting or hangs. If the child ends meanwhile, the next one asks again.
+   * @type {(key: string, claimant: Claimant, onWin: () => void) => Promise<Location | undefined>} nothing if no child runs
    */
-  async confirm(key, claimant, isMade = false) {
-    const modes = [...isMade ? [lookupModes.make] : [], lookupModes.confirm];
+  async make(key, claimant, onWin) {
+    const isWin = (/** @type {any} */ answer) => answer?.result === lookupResults.held && answer.worker === this.#workers.ownId;
     for (const deadline = performance.now() + keySearchMs; performance.now() < deadline; await delay(1)) {
       if (this.#workers.missesPeers) await this.#workers.awaitPeers();
-      if (!this.#workers.child) return undefined;
-      const locations = await Promise.all(modes.map((mode) => this.askChild(key, claimant, mode)));
-      if (locations.includes(undefined)) continue;
-      return locations.find((location) => location?.result !== lookupResults.held) ?? locations.at(-1);
+      const { child } = this.#workers;
+      if (!child) return void onWin();
+      /** @type {PromiseWithResolvers<Location | undefined>} */
+      const { promise, resolve } = Promise.withResolvers();
+      const number = child.expect(resolve);
+      const promptLocation = child.link.ahead(() => {
+        child.link.toChild.locateKey(number, key, false, lookupModes.make, claimant.user, claimant);
+        return child.isReady && !this.#isChildSlow ? child.peek(number, voteWaitMs) : undefined;
+      });
+      if (isWin(promptLocation)) onWin();
+      this.#isChildSlow = !promptLocation;
+      const location = await promise;
+      this.#isChildSlow = false;
+      if (isWin(location)) onWin();
+      if (location) return location;
     }
     return { result: lookupResults.unavailable, worker: '' };
   }

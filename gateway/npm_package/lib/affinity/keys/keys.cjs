@@ -56,6 +56,8 @@ class HeldKey {
   pause;
   /** @type {Promise<Refusal | undefined> | undefined} exists while the child decides on a key that the application has made */
   vote;
+  /** True from the start of that vote until it is won. The thread usually waits that long. */
+  isUnconfirmed = false;
   /** @type {Condition | undefined} */
   changes;
   dueAt = Infinity;
@@ -250,10 +252,11 @@ class Keys {
 
   /** @type {(entry: HeldKey, claimant: Claimant) => Promise<Refusal | undefined>} */
   async #vote(entry, claimant) {
-    const location = await this.#search.confirm(entry.key, claimant, true);
+    entry.isUnconfirmed = true;
+    const location = await this.#search.make(entry.key, claimant, () => { entry.isUnconfirmed = false; });
     const hasHolder = location?.result === lookupResults.held;
     entry.vote = undefined;
-    if (!location || (hasHolder && location.worker === this.#workers.ownId)) return void this.#step(entry, { kind: 'win' });
+    if (!location || !entry.isUnconfirmed) return void this.#step(entry, { kind: 'win' });
     const refusal = new Refusal(location.result === lookupResults.overLimit ? 'limit' : 'unavailable');
     if (hasHolder) this.report('conflict', entry.key, undefined, location.worker);
     else this.noteRefusal(refusal, entry.key);
@@ -397,18 +400,8 @@ class Keys {
 
   /** @param {string} key If it has no holder now, the next one loads it anyway. */
   async #tellHolder(key) {
-    const location = await this.#search.askChild(key, claimantOf());
-    if (location?.result === lookupResults.held) this.#workers.tell(location.worker, { kind: 'rival', key });
-  }
-
-  /** @type {(key: string) => Promise<boolean>} resolves when all workers know that this one uses the key, or another has it */
-  async confirm(key) {
-    const location = await this.#search.confirm(key, claimantOf());
-    const isUnavailable = location?.result === lookupResults.unavailable && this.held.has(key);
-    if (isUnavailable) throw this.noteRefusal(new Refusal('unavailable'), key);
-    const isLost = location !== undefined && location.worker !== this.#workers.ownId;
-    if (isLost) this.onLost(key);
-    return !isLost;
+    const worker = await this.locate(key);
+    if (worker) this.#workers.tell(worker, { kind: 'rival', key });
   }
 
   /** @param {string} key */
@@ -545,9 +538,15 @@ class Keys {
 
   // -- the search --
 
-  /** @param {string} key is not claimed if it is free */
+  /** @type {(key: string) => Promise<string | undefined>} the holder, as the child knows it. A free key is not claimed. */
+  async locate(key) {
+    const location = await this.#search.askChild(key, claimantOf());
+    return location?.result === lookupResults.held ? location.worker : undefined;
+  }
+
+  /** @param {string} key */
   async hasHolder(key) {
-    return this.held.has(key) || (await this.#search.askChild(key, claimantOf()))?.result === lookupResults.held;
+    return this.held.has(key) || await this.locate(key) !== undefined;
   }
 
   /** @type {KeySearch['holders']} */

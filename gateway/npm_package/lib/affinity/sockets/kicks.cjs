@@ -9,7 +9,6 @@ const { nameOfRoom } = require('../../base/values.cjs');
 const { frontWaitMs } = require('./guests.cjs');
 const { callApplication } = require('../keys/keys.cjs');
 const { packetTypes } = require('./packets.cjs');
-const { within } = require('../keys/waits.cjs');
 
 /**
  * @typedef {import('../affinity.cjs').Affinity} Affinity
@@ -25,16 +24,10 @@ const kickedFronts = new Set();
 /** @type {(front: FrontSession) => string} */
 const nameOfFront = ({ worker, session }) => `${worker} ${session}`;
 
-/** @param {SessionRouter} router is a guest. Its close would drop the packets that wait for a vote at the front. */
-async function askFront({ affinity: { workers }, front: { worker, session }, routes }) {
-  const note = { kind: 'kick', session, namespaces: [...routes.keys()] };
-  while (await workers.ask(worker, note, frontWaitMs) === 'voting');
-}
-
 /** @type {(router: SessionRouter) => Promise<unknown> | undefined} The connection must stay until the result resolves. */
 function kickElsewhere(router) {
   const { affinity: { workers }, front: { worker, session } } = router;
-  if (router.isGuest) return askFront(router);
+  if (router.isGuest) return workers.ask(worker, { kind: 'kick', session, namespaces: [...router.routes.keys()] }, frontWaitMs);
   const sockets = [...router.movedSockets ?? []];
   router.movedSockets = undefined;
   if (sockets.length === 0) return undefined;
@@ -44,16 +37,14 @@ function kickElsewhere(router) {
   return undefined;
 }
 
-/** @type {(affinity: Affinity, note: { session: number, namespaces: string[] }) => Promise<'voting' | undefined>} */
+/** @type {(affinity: Affinity, note: { session: number, namespaces: string[] }) => Promise<void>} */
 async function onKick({ workers }, { session, namespaces }) {
   const router = workers.child?.sessions.get(session)?.router;
-  if (!router) return undefined;
+  if (!router) return;
   for (const namespace of namespaces) router.movedSockets?.delete(namespace);
   callApplication(() => kickElsewhere(router));
   for (const { socket } of router.conn.mirrors) callApplication(() => socket.disconnect());
   await router.flush();
-  if (router.pendingVotes) await within(router.pendingVotes, frontWaitMs / 2);
-  return router.pendingVotes && 'voting';
 }
 
 /** @param {SessionRouter} router loses its sockets if it is a guest of a kicked client */

@@ -19,13 +19,14 @@ const { admissionMs } = require('../../base/timeouts.cjs');
  * @property {boolean} [isRepeated] is true if the old socket has already had the packet
  * @property {boolean} [isEarly] is true for a CONNECT that has come while the namespace had no socket
  * @typedef {'findKey' | 'findHolder' | 'load' | 'deliver' | 'drop' | 'skip' | 'move' | 'arrive' | 'release' | 'close' | 'rest'
- *   | 'supersede' | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents' | 'awaitListener'} Verb
+ *   | 'supersede' | 'awaitHandlers' | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents' | 'awaitListener'} Verb
  */
 /**
  * @template {Item} Input
  * @typedef {object} Facts What the route reads, but does not own.
  * @property {boolean} isPaused is true while one of the socket's keys is handed over
  * @property {boolean} needsLoad is true if the state of the socket's last key must be loaded again
+ * @property {unknown} delayedCall is set while the handlers of a delivered packet wait for that
  * @property {boolean} ruleReadsSocket is true if the rule `event` may read what the handlers of earlier events set
  * @property {(key: string) => boolean} isServed
  * @property {(input: Input) => number} listenerWaitMs is 0 if the socket has a listener for the event
@@ -79,7 +80,7 @@ class RouteState {
     const { phase } = this;
     if (phase === 'left') return 'passOn';
     if (phase === 'closed') return 'drop';
-    if (facts.isPaused) return 'queue';
+    if (facts.isPaused || facts.delayedCall) return 'queue';
     // The handler of `connection` may await an ack before it adds the listener for which the queue waits.
     if (phase === 'arriving' && kind === 'ack' && this.hasSocket) return 'direct';
     if (phase !== 'here' || this.queue.length > 0 || (kind === 'event' && facts.needsLoad)) return 'queue';
@@ -193,6 +194,7 @@ class RouteState {
   #decide(input, facts, now) {
     const isArriving = this.phase === 'arriving';
     if (this.phase !== 'here' && !isArriving) return ['rest'];
+    if (facts.delayedCall) return ['awaitHandlers']; // Socket.IO drops the event of a socket that ends first.
     if (!input) return [this.isUnused ? 'release' : 'rest'];
     if (facts.isPaused) return ['awaitHandover'];
     const isEvent = input.kind === 'event';

@@ -55,8 +55,6 @@ class SessionRouter {
   movedSockets;
   /** @type {Promise<unknown> | undefined} The child closes the session only after it; see kicks.cjs. */
   pendingKick;
-  /** @type {Promise<unknown> | undefined} A close would drop the packets that wait for it; see collisions.cjs. */
-  pendingVotes;
   /** The moves of the session's sockets that are under way. */
   moveCount = 0;
   movedAt = -Infinity;
@@ -149,7 +147,7 @@ class SessionRouter {
     if (this.#owedAcks?.size && kindOf(packet) === 'ack') {
       const ack = `${packet.id} ${packet.nsp}`;
       const name = this.#owedAcks.get(ack);
-      if (this.#owedAcks.delete(ack)) this.affinity.onSent([name, ...packet.data], () => [], this.conn);
+      if (this.#owedAcks.delete(ack)) this.affinity.onSent([name, ...packet.data], () => ({ routes: [] }), this.conn);
     }
     return this.routes.get(packet.nsp)?.allowsOutput(packet) ?? true;
   }

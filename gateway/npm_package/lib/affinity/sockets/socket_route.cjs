@@ -50,6 +50,8 @@ class SocketRoute {
   arrival;
   /** @type {HeldKey | undefined} the key that the socket has used last */
   lastEntry;
+  /** @type {Promise<void> | undefined} the last call of handlers that waits for the rule `load` */
+  delayedCall;
   /** True while actions run. */
   isBusy = false;
   /** @type {RouteState<Input>} */
@@ -64,8 +66,6 @@ class SocketRoute {
   #ownRefusal;
   /** @type {((value?: unknown) => void) | undefined} */
   #wake;
-  /** @type {Promise<void> | undefined} the last call of handlers that waits for the rule `load` */
-  #lastDelayedCall;
   #isLingering = false;
   #keys;
 
@@ -282,6 +282,7 @@ class SocketRoute {
             `limit reached: a client is closed, because its middleware has not decided within ${admissionMs / 1000} s`);
         }
         return this.close();
+      case 'awaitHandlers': return this.delayedCall;
       case 'awaitHandover': return this.#handover;
       case 'awaitDispatch': return this.#awaitDispatch(input.kind === 'event' ? afterTicks() : nextTurn());
       case 'awaitListener': return this.arrival?.watchListeners(this.awaitInput(until));
@@ -459,7 +460,7 @@ class SocketRoute {
 
   /** True if Socket.IO must not call the handlers of a packet yet, because its key was released after its delivery. */
   get delaysHandlers() {
-    return this.#lastDelayedCall !== undefined || this.needsLoad;
+    return this.delayedCall !== undefined || this.needsLoad;
   }
 
   /**
@@ -468,7 +469,7 @@ class SocketRoute {
    */
   afterLoad(callHandlers) {
     const endMiddleware = this.beginMiddleware();
-    const call = Promise.resolve(this.#lastDelayedCall).then(() => guard(this.router.conn, async () => {
+    const call = Promise.resolve(this.delayedCall).then(() => guard(this.router.conn, async () => {
       let hasFailed = false;
       try {
         while (this.router.isOpen && this.needsLoad) await this.#load();
@@ -477,11 +478,12 @@ class SocketRoute {
         this.#keys.noteRefusal(failure, this.lastEntry?.key, this.socket);
         this.close();
       }
-      if (this.#lastDelayedCall === call) this.#lastDelayedCall = undefined;
+      if (this.delayedCall === call) this.delayedCall = undefined;
       endMiddleware();
       callApplication(() => callHandlers(!hasFailed && this.router.isOpen));
     }));
-    this.#lastDelayedCall = call;
+    this.delayedCall = call;
+    this.work(); // A busy route delays the end of its session.
   }
 
   /** @type {(auth: object) => Frame[] | undefined} returns the pending CONNECT of a new socket */
@@ -494,7 +496,6 @@ class SocketRoute {
     this.sockets = [...this.sockets, socket];
     this.connectFrames = connectFrames;
     this.#state.onVerdict(true);
-    if (socket.recovered) this.router.affinity.collisions.onRecovery(socket);
     for (const entry of this.#entries) this.#use(entry);
     if (this.identity) this.arrival?.onAdmission();
     else this.router.noteAdmission(socket);
@@ -519,7 +520,7 @@ class SocketRoute {
     if (isAck || type === packetTypes.connect) this.#noteExchange();
     if (isAck && this.#openAcks) {
       const { affinity } = this.router;
-      if (affinity.rules.sent) affinity.onSent([this.#openAcks.get(Number(id)), ...data], () => [this]);
+      if (affinity.rules.sent) affinity.onSent([this.#openAcks.get(Number(id)), ...data], () => ({ routes: [this] }));
       this.#endAck(Number(id));
     } else if (type === packetTypes.connectError && packet !== this.#ownRefusal) {
       this.onFailedConnect();
