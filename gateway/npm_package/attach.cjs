@@ -158,7 +158,8 @@ class Gossamer extends EventEmitter {
   /** @param {unknown} key */
   holds(key) {
     const heldKeys = this.#integration?.affinity?.keys.held;
-    return heldKeys ? heldKeys.get(asKey(key))?.isSaved === false : this.#ownKeys.has(asKey(key));
+    const entry = heldKeys?.get(asKey(key));
+    return heldKeys ? entry?.isSaved === false && !entry.tenure.isLapsed : this.#ownKeys.has(asKey(key));
   }
 
   keys() {

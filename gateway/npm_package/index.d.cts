@@ -116,7 +116,10 @@ export interface Gossamer<OwnKey extends Key = string> {
    * have left or used another key. A connect, an event or a request that names the key meanwhile cancels the release.
    */
   release(key: Key): void;
-  /** True if this worker holds the key. In a handover, it is false from the call of `save` on. */
+  /**
+   * True if this worker holds the key. In a handover, it is false from the call of `save` on, and also while this worker
+   * is cut off from most hosts.
+   */
   holds(key: Key): boolean;
   /** The keys that this worker holds. */
   keys(): OwnKey[];

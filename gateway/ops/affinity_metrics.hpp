@@ -17,6 +17,7 @@ struct affinity_counts {
   std::atomic<std::uint64_t> guests{0};  // Sockets whose connections are at other workers.
   std::atomic<std::uint64_t> moves{0};
   std::atomic<std::uint64_t> conflicts{0};
+  std::atomic<std::uint64_t> abandoned{0};
   std::atomic<std::uint64_t> handovers{0};
   std::atomic<std::uint64_t> rule_refusals{0};
   std::atomic<std::uint64_t> limit_refusals{0};

@@ -1,5 +1,6 @@
 // What a key table (key_table.hpp) exchanges with its application and with the tables of other
-// nodes, in the format of field_codec.hpp. A node speaks only of its own claims, keys and votes.
+// nodes, in the format of field_codec.hpp. A node speaks only of its own claims, keys and votes,
+// and of orphans.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +34,7 @@ enum class lookup_result : std::uint8_t {
   offered,      // The key is free, and the named node should claim it.
   over_limit,   // The account may have no further key.
   unavailable,  // There is no quorum, no node that stays, or no decision in time.
+  outnumbered,  // This node reaches at most half of the voting hosts.
 };
 
 enum class change_kind : std::uint8_t {
@@ -43,6 +45,7 @@ enum class change_kind : std::uint8_t {
   release,    // The sender neither claims nor holds the key.
   challenge,  // The sender will give its tenure up if the receiver still holds the key.
   confirm,    // Answers the challenge with this `since_us`: the sender still holds the key.
+  orphan,     // An absent node has held or claimed the key, and may return with it.
 };
 
 struct key_change {

@@ -3,6 +3,7 @@
 #include "runtime/affinity/key_table.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <unordered_set>
 #include <utility>
@@ -54,6 +55,12 @@ std::vector<std::string> key_table::keys_of(const node_id& node) const {
 
 void key_table::put(const std::string& key, const record& new_record) {
   erase(key, new_record.node);
+  for (const node_id& id : departures_ | std::views::keys) {
+    const record* const orphan = find(key, id);
+    if (orphan != nullptr && orphan->terms.since_us == new_record.terms.since_us &&
+        orphan->terms.generation <= new_record.terms.generation)
+      erase(key, id);  // Its application has brought it back.
+  }
   records_[key].push_back(new_record);
   quota_.add(new_record.terms.account);
   if (new_record.node == self_ && new_record.is_held) ++held_count_;
@@ -71,7 +78,7 @@ void key_table::erase(const std::string& key, const node_id& node) {
   if (entry->second.empty()) records_.erase(entry);
 }
 
-void key_table::take(const std::string& key, const tenure& terms, time_point now) {
+void key_table::take(const std::string& key, tenure terms, time_point now) {
   put(key, {self_, terms, /*is_held=*/true});
   announce({change_kind::hold, key, terms}, now + tick);
   listener_.on_taken(key, terms);
@@ -80,6 +87,14 @@ void key_table::take(const std::string& key, const tenure& terms, time_point now
 void key_table::give_up(const std::string& key) {
   erase(key, self_);
   announce({change_kind::release, key});
+}
+
+void key_table::lapse(const std::string& key, tenure terms, time_point now) {
+  put(key, {.node = self_, .terms = terms, .is_granted = true, .is_lapsed = true});
+  pending_[key].claimed_at = now;
+  pending_[key].votes.clear();
+  announce({change_kind::claim, key, terms});
+  listener_.on_lapsed(key);
 }
 
 tenure key_table::new_tenure(std::uint64_t account, bool is_used) {
@@ -91,29 +106,60 @@ tenure key_table::new_tenure(std::uint64_t account, bool is_used) {
 void key_table::set_roster(const cluster::roster& members, time_point now) {
   const bool had_joined = std::exchange(has_joined_, members.has_joined);
   has_quorum_ = members.has_quorum;
+  has_refused_make_ = false;
+  host_ = members.host;
   member_count_ = members.peers.size() + 1;
   if (members.self != self_) rename_self(members.self);
   auto former_peers = std::exchange(peers_, {});
   for (const auto& member : members.peers) {
     if (!member.serves() && member.state != cluster::service_state::unknown) continue;
     peers_.insert(former_peers.extract(member.id));
-    const peer newcomer{.is_senior = !had_joined, .asked_at = now};
+    const peer newcomer{.is_senior = !had_joined, .asked_at = now, .host = member.host};
     peer& peer_state = peers_.try_emplace(member.id, newcomer).first->second;
     if (!std::exchange(peer_state.has_service, member.serves()) && member.serves())
       queue_snapshot(peer_state, /*wants_snapshot=*/true);
   }
+  follow_votes(members.votes, now);
   for (const auto& [id, peer_state] : former_peers) {
-    if (peer_state.is_synced) departures_[id] = {now, peer_state.is_silent};
+    if (peer_state.is_synced) departures_[id] = {now, peer_state.is_silent && !votes_.has_votes};
     spread_.set_available(id, /*is_available=*/false);
+    if (!votes_.may_keep() || !votes_.may_return) continue;
+    for (const std::string& key : keys_of(id))
+      announce({change_kind::orphan, key, find(key, id)->terms});
   }
   check_at_ = std::min(check_at_, now);
+}
+
+void key_table::follow_votes(const quorum::verdict& votes, time_point now) {
+  const bool kept_orphans = keeps_orphans();
+  const bool lacked_lease = lacks_lease_;
+  lacks_lease_ = !votes.may_keep() &&
+                 (lacked_lease || votes_.may_keep() || votes.side == quorum::standing::outnumbered);
+  votes_ = votes;
+  if (lacks_lease_ && !lacked_lease) {
+    for (const std::string& key : keys_of(self_)) {
+      if (const record& own = *find(key, self_); own.is_held) lapse(key, own.terms, now);
+    }
+  } else if (lacked_lease && !lacks_lease_) {
+    // The peers may have forgotten this node since they have voted.
+    for (pending_key& pending : pending_ | std::views::values) {
+      pending.claimed_at = now;
+      pending.votes.clear();
+    }
+    for (const node_id& id : peers_ | std::views::keys) lost(id);
+  }
+  // The verdict may have changed because a holder has returned, which must first name its keys.
+  for (departure& entry : departures_ | std::views::values) {
+    if (kept_orphans && !keeps_orphans() && now >= entry.time + orphan_time)
+      entry = {now, entry.was_silent, /*is_overdue=*/true};
+  }
 }
 
 // A node gets a new id when it returns after the others have given it up. Its claims begin anew.
 void key_table::rename_self(const node_id& new_id) {
   std::vector<std::pair<std::string, record>> held_keys;
   for (const std::string& key : keys_of(self_)) {
-    if (const record& own = *find(key, self_); own.is_held) held_keys.emplace_back(key, own);
+    if (const record& own = *find(key, self_); own.is_owned()) held_keys.emplace_back(key, own);
     erase(key, self_);
   }
   spread_.set_available(std::exchange(self_, new_id), /*is_available=*/false);
@@ -164,7 +210,11 @@ void key_table::queue_snapshot(peer& target, bool wants_snapshot) {
   target.send_at = time_point::min();
   for (const auto& [key, records] : records_) {
     const auto own = std::ranges::find(records, self_, &record::node);
-    if (own == records.end()) continue;
+    if (own == records.end()) {
+      if (votes_.may_keep() && votes_.may_return && departures_.contains(records.front().node))
+        target.unsent.changes.push_back({change_kind::orphan, key, records.front().terms});
+      continue;
+    }
     const change_kind kind = own->is_held ? change_kind::hold : change_kind::claim;
     target.unsent.changes.push_back({kind, key, own->terms});
   }
@@ -197,14 +247,19 @@ void key_table::receive(const node_id& sender, const key_update& update, time_po
     std::erase_if(dropped_keys, [&](const std::string& key) { return listed_keys.contains(key); });
   }
   for (const std::string& key : dropped_keys) erase(key, sender);
-  for (const key_change& change : update.changes) apply(sender, change, update.is_snapshot);
+  for (const key_change& change : update.changes) apply(sender, change, update.is_snapshot, now);
   for (const std::string& key : dropped_keys) settle(key, now);
   for (const key_change& change : update.changes) settle(change.key, now);
 }
 
-void key_table::apply(const node_id& sender, const key_change& change, bool is_snapshot) {
+void key_table::apply(const node_id& sender, const key_change& change, bool is_snapshot,
+                      time_point now) {
   const auto& [kind, key, terms] = change;
   if (kind == change_kind::release) return erase(key, sender);
+  if (kind == change_kind::orphan && !records_.contains(key)) {
+    departures_[node_id{}] = {now};
+    return put(key, {node_id{}, terms, /*is_held=*/true});
+  }
   const record* const own = find(key, self_);
   if (kind == change_kind::grant || kind == change_kind::defer) {
     if (own != nullptr && !own->is_held && own->terms.since_us == terms.since_us)
@@ -243,17 +298,21 @@ void key_table::locate(const std::string& key, const key_lookup& lookup, time_po
   settle(key, now);
 }
 
-void key_table::hold(const std::string& key, const tenure& terms, time_point now) {
+void key_table::hold(const std::string& key, const tenure& terms, time_point now, bool is_lapsed) {
   if (displaced_.erase({terms.since_us, terms.generation, key}) != 0) return;
-  const bool is_known = find(key, self_) != nullptr;
-  put(key, {self_, terms, /*is_held=*/true});
-  announce({change_kind::hold, key, terms}, is_known ? now + tick : now);
+  const record* const own = find(key, self_);
+  if (is_lapsed || lacks_lease_ || (own != nullptr && own->is_lapsed)) {
+    lapse(key, terms, now);
+  } else {
+    announce({change_kind::hold, key, terms}, own != nullptr ? now + tick : now);
+    put(key, {self_, terms, /*is_held=*/true});
+  }
   settle(key, now);
 }
 
 void key_table::release(const std::string& key, time_point now) {
   const record* const own = find(key, self_);
-  if (own == nullptr || !own->is_held) return;
+  if (own == nullptr || !own->is_owned()) return;
   give_up(key);
   settle(key, now);
 }
@@ -268,10 +327,15 @@ void key_table::settle(const std::string& key, time_point now) {
   yield_to_rival(key);
   if (const auto entry = pending_.find(key); entry != pending_.end()) {
     pending_key& pending = entry->second;
+    if (const auto refusal = refusal_of(key, now)) {
+      while (!pending.lookups.empty()) answer_first(pending, *refusal);
+    }
     if (has_joined_ && now >= pending.claimed_at + pending.retry_time)
       begin_claim(key, pending, now);
     const bool is_made = pending.is_made();
-    if (const record* const own = find(key, self_); own != nullptr && !own->is_held) {
+    if (const record* const own = find(key, self_); own != nullptr && own->is_lapsed) {
+      if (has_won(key, pending)) take(key, own->terms, now);
+    } else if (own != nullptr && !own->is_held) {
       if (pending.lookups.empty() || own->terms.is_used != is_made || !has_joined_ ||
           !has_quorum_ || (phase_ == node_phase::stopping && !is_made)) {
         give_up(key);
@@ -289,9 +353,21 @@ void key_table::settle(const std::string& key, time_point now) {
         holder != nullptr && (holder->terms.is_used || !is_made)) {
       while (!pending.lookups.empty()) answer_first(pending, lookup_result::held, holder->node);
     }
-    if (pending.lookups.empty()) pending_.erase(entry);
+    const record* const own = find(key, self_);
+    if (pending.lookups.empty() && (own == nullptr || !own->is_lapsed)) pending_.erase(entry);
   }
   grant_next(key);
+}
+
+std::optional<lookup_result> key_table::refusal_of(const std::string& key, time_point now) const {
+  using enum quorum::standing;
+  if (holder_of(key)) return std::nullopt;
+  if (votes_.side == outnumbered || votes_.side == tied) return lookup_result::outnumbered;
+  const auto entry = records_.find(key);
+  if (!votes_.may_take() || !keeps_orphans() || entry == records_.end()) return std::nullopt;
+  const auto gone = departures_.find(entry->second.front().node);
+  const bool is_blocked = gone != departures_.end() && now >= gone->second.time + orphan_time;
+  return is_blocked ? std::optional(lookup_result::unavailable) : std::nullopt;
 }
 
 void key_table::yield_to_rival(const std::string& key) {
@@ -301,13 +377,13 @@ void key_table::yield_to_rival(const std::string& key) {
     if (departures_.contains(rival.node) || !outranks(rival, *own)) continue;
     const bool is_handover = rival.terms.since_us == own->terms.since_us &&
                              rival.terms.generation > own->terms.generation;
-    const bool is_conflict = own->is_held && own->terms.is_used && !is_handover;
-    if (is_conflict && !challenge(key, own->terms, rival)) continue;
+    const bool is_conflict = own->terms.is_used && !is_handover;
+    if (is_conflict && own->is_held && !challenge(key, own->terms, rival)) continue;
     if (own->is_held && !own->terms.is_used) {
       if (displaced_.size() == displaced_max) displaced_.erase(displaced_.begin());
       displaced_.emplace(own->terms.since_us, own->terms.generation, key);
     }
-    if (own->is_held) listener_.on_displaced(key, rival.node, is_conflict);
+    if (own->is_owned()) listener_.on_displaced(key, rival.node, is_conflict);
     return give_up(key);
   }
 }
@@ -375,7 +451,9 @@ std::optional<node_id> key_table::choose_taker(const std::string& key, lookup_mo
     // Each vote in vain would stop the application for `make_timeout`.
     const auto silent_count = static_cast<std::size_t>(
         std::ranges::count_if(peers_, [](const auto& entry) { return entry.second.is_silent; }));
-    return is_majority_without(silent_count) ? std::optional(self_) : std::nullopt;
+    const auto answers = [this](const node_id& id) { return !peers_.at(id).is_silent; };
+    const bool may_win = is_majority_without(silent_count) && has_most_hosts(answers);
+    return may_win || !has_refused_make_ ? std::optional(self_) : std::nullopt;
   }
   if (phase_ == node_phase::stopping) return spread_.choose(self_);
   return mode == lookup_mode::claim ? self_ : spread_.choose_for(key, self_);
@@ -404,11 +482,26 @@ bool key_table::has_won(const std::string& key, const pending_key& pending) {
     if (!is_silent(id, peer_state, pending.claimed_at)) return false;
     ++silent_count;
   }
-  return is_majority_without(silent_count);
+  return is_majority_without(silent_count) &&
+         has_most_hosts([&pending](const node_id& id) { return pending.votes.contains(id); });
 }
 
-// A silent peer counts for as long as its orphans stay. At the end of a partition, the roster may
-// drop the last silent peer a moment before the others return.
+// Some voters may have no table. Their hosts are not needed if the verdict says that only the peers
+// can have keys, and all hosts of those agree.
+bool key_table::has_most_hosts(const std::function<bool(const node_id&)>& agrees) const {
+  if (!votes_.has_votes || !votes_.may_keep()) return !votes_.has_votes;
+  const auto counts = [&](const std::string& host) {
+    return host == host_ || std::ranges::any_of(peers_, [&](const auto& entry) {
+             return entry.second.host == host && agrees(entry.first);
+           });
+  };
+  return votes_.list.share_of(counts) == quorum::share::majority ||
+         (votes_.may_take() &&
+          std::ranges::all_of(peers_ | std::views::values, counts, &peer::host));
+}
+
+// If the hosts do not vote, a silent peer counts for as long as its orphans stay. At the end of a
+// partition, the roster may drop the last silent peer a moment before the others return.
 bool key_table::is_majority_without(std::size_t peer_count) const {
   const auto departed_count = static_cast<std::size_t>(std::ranges::count_if(
       departures_, [](const auto& entry) { return entry.second.was_silent; }));
@@ -425,30 +518,38 @@ void key_table::answer_first(pending_key& pending, lookup_result result, const n
 // -- time -----------------------------------------------------------------------------------------
 
 void key_table::expire_orphans(time_point now) {
+  if (keeps_orphans()) return;
   const bool may_return = std::ranges::any_of(
       peers_, [](const auto& entry) { return entry.second.phase == node_phase::starting; });
   const milliseconds wait = may_return ? orphan_time_max : orphan_time;
   for (auto entry = departures_.begin(); entry != departures_.end();) {
-    if (now < entry->second.time + wait) {
+    if (now < entry->second.time + wait || peers_.contains(entry->first)) {
       ++entry;
       continue;
     }
+    std::size_t used_count = 0;
     for (const std::string& key : keys_of(entry->first)) {
+      used_count += find(key, entry->first)->terms.is_used && records_.at(key).size() == 1 ? 1 : 0;
       erase(key, entry->first);
       settle(key, now);
     }
+    if (entry->second.is_overdue && used_count != 0 && !has_store_)
+      listener_.on_abandoned(used_count);
     entry = departures_.erase(entry);
   }
 }
 
 void key_table::expire_lookups(time_point now) {
   for (auto entry = pending_.begin(); entry != pending_.end();) {
-    const std::string key = entry->first;
-    pending_key& pending = entry->second;
-    ++entry;  // `settle` may erase the key's entry.
-    while (!pending.lookups.empty() && now >= pending.lookups.front().second)
+    const std::string key = entry++->first;
+    settle(key, now);  // A vote that has just ended counts, however late this check is.
+    const auto rest = pending_.find(key);
+    if (rest == pending_.end()) continue;
+    for (pending_key& pending = rest->second;
+         !pending.lookups.empty() && now >= pending.lookups.front().second;) {
+      has_refused_make_ |= pending.is_made();
       answer_first(pending, lookup_result::unavailable);
-    settle(key, now);
+    }
   }
 }
 
@@ -462,9 +563,10 @@ time_point key_table::flush(time_point now) {
     constexpr std::size_t keys_per_tick = 1000;
     check_at_ = now + tick * (1 + pending_.size() / keys_per_tick);
     expire_orphans(now);
-    expire_lookups(now);
+    if (!lacks_lease_ || lookup_count_ != 0) expire_lookups(now);
   }
-  const bool is_idle = pending_.empty() && departures_.empty();
+  const bool is_idle = (pending_.empty() || (lacks_lease_ && lookup_count_ == 0)) &&
+                       (departures_.empty() || keeps_orphans());
   time_point wake = is_idle ? time_point::max() : check_at_;
   for (auto& [id, peer_state] : peers_) {
     if (peer_state.send_at <= now) {

@@ -78,6 +78,7 @@ std::shared_ptr<const handshake_info> app_affinity::identify(const client_origin
 void app_affinity::execute(const from_app::serve_keys& message) {
   is_stopping_ = message.is_stopping || has_ended_;
   table_.set_limit(message.keys_max);
+  table_.set_has_store(message.has_store);
   table_.set_phase(is_stopping_ ? affinity::node_phase::stopping : affinity::node_phase::serving);
   report_drain();
   channel_.request_flush();
@@ -107,7 +108,8 @@ bool app_affinity::names_lost_key(const name_list& rooms) const {
 
 void app_affinity::execute(const from_app::hold_key& message) {
   lost_keys_.erase(std::string(message.key));
-  if (!has_ended_) table_.hold(std::string(message.key), message.terms, home_.now());
+  if (!has_ended_)
+    table_.hold(std::string(message.key), message.terms, home_.now(), message.is_lapsed);
   channel_.request_flush();
 }
 
@@ -137,6 +139,16 @@ void app_affinity::on_displaced(const std::string& key, const node_id& holder, b
   if (!is_conflict) return;
   lost_keys_.insert(key);
   execute(from_app::key_report{key_event::conflict, key, {}, {}, holder.text()});
+}
+
+void app_affinity::on_lapsed(const std::string& key) {
+  link_.send(to_app::key_lost{key, /*is_lapsed=*/true});
+}
+
+void app_affinity::on_abandoned(std::size_t key_count) {
+  counts_->abandoned += key_count;
+  home_.log().warn("affinity: {} keys begin without state, because their worker has not returned",
+                   key_count);
 }
 
 void app_affinity::receive_update(const node_id& sender, const affinity::key_update& update) {
@@ -173,6 +185,20 @@ void app_affinity::on_roster() {
   if (const auto view = membership_.view()) table_.set_members_min(view->members_min);
   table_.set_roster(channel_.roster(), home_.now());
   report_workers();
+  report_lease();
+}
+
+// After a pause, the roster is outdated until the service lane has run, and has posted a new one.
+void app_affinity::report_lease() {
+  if (channel_.roster().host.empty() || link_.is_full()) return;
+  const time_point now = home_.read_clock();
+  const bool was_paused = now >= core_.services->pause_deadline()->load();
+  (void)home_.post([this, now, was_paused] {
+    const quorum::verdict& votes = channel_.roster().votes;
+    const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch() / milliseconds(1));
+    link_.send(to_app::key_lease{votes.may_keep() && !was_paused ? now_ms : 0,
+                                 votes.side == quorum::standing::outnumbered});
+  });
 }
 
 void app_affinity::report_workers() {
@@ -197,6 +223,7 @@ void app_affinity::report_workers() {
 
 void app_affinity::on_second() {
   fronts_.expire(home_.now());
+  report_lease();
   report_drain();
 }
 

@@ -64,6 +64,8 @@ class app_affinity final : private worker_channel::receiver,
                   const node_id& node) override;
   void on_taken(const std::string& key, const affinity::tenure& terms) override;
   void on_displaced(const std::string& key, const node_id& holder, bool is_conflict) override;
+  void on_lapsed(const std::string& key) override;
+  void on_abandoned(std::size_t key_count) override;
   [[nodiscard]] std::uint64_t wall_time_us() const override { return wall_microseconds(); }
 
   void receive_update(const node_id& sender, const affinity::key_update& update);
@@ -72,6 +74,7 @@ class app_affinity final : private worker_channel::receiver,
   void end_notes(const node_id& peer_id);
   void refuse_notes(const node_id& peer_id);
   void report_workers();
+  void report_lease();
   /// Tells the other workers what this one still has, if it is stopping.
   void report_drain();
   /// Gives `gossamer members` the latest counts of the workers that are stopping.

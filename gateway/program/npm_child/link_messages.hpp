@@ -427,7 +427,10 @@ struct refusal {
 struct serve_keys {
   std::uint32_t keys_max = 0;
   bool is_stopping = false;
-  friend void fields(auto& io, serve_keys& self) { io(self.keys_max, self.is_stopping); }
+  bool has_store = false;  // True if the application has the rule `load`.
+  friend void fields(auto& io, serve_keys& self) {
+    io(self.keys_max, self.is_stopping, self.has_store);
+  }
 };
 
 /// Asks for a key's holder. A new key is charged to the user, or else to the address. The child
@@ -448,7 +451,8 @@ struct locate_key {
 struct hold_key {
   std::string_view key{};
   affinity::tenure terms{};
-  friend void fields(auto& io, hold_key& self) { io(self.key, self.terms); }
+  bool is_lapsed = false;
+  friend void fields(auto& io, hold_key& self) { io(self.key, self.terms, self.is_lapsed); }
 };
 
 struct release_key {
@@ -743,7 +747,15 @@ struct key_taken {
 /// Another worker holds a key that this worker has held.
 struct key_lost {
   std::string_view key{};
-  friend void fields(auto& io, key_lost& self) { io(self.key); }
+  bool is_lapsed = false;  // If true, the state stays, and `key_taken` or a real loss follows.
+  friend void fields(auto& io, key_lost& self) { io(self.key, self.is_lapsed); }
+};
+
+/// Comes each second, and at each change of the roster, if this node's host votes.
+struct key_lease {
+  std::uint64_t held_at_ms = 0;  // A time of the steady clock at which the node had a lease, or 0.
+  bool is_outnumbered = false;
+  friend void fields(auto& io, key_lease& self) { io(self.held_at_ms, self.is_outnumbered); }
 };
 
 struct worker_note {
@@ -823,7 +835,7 @@ using message =
                  socket_rooms, outgoing, drained, claimed, peer_message, outcome, gap_found, ready,
                  alive, bytes_sent, translate, operator_event, traced, key_located, key_taken,
                  key_lost, worker_note, worker_lost, workers, pipe_output, pipe_resumes,
-                 pipe_link_ready, removal_begins, removal_ends, acks_kept>;
+                 pipe_link_ready, removal_begins, removal_ends, acks_kept, key_lease>;
 
 }  // namespace to_app
 

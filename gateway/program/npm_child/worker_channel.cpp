@@ -45,6 +45,7 @@ class worker_channel::service_end final : public cluster::service {
     });
   }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
 
  private:
   void send_reset(const node_id& target) const {

@@ -25,7 +25,12 @@ struct table_host final : key_table::listener {
   void on_located(std::uint64_t number, lookup_result result, const node_id& node) override {
     EXPECT_TRUE(answers.try_emplace(number, result, node).second) << "a second answer";
   }
-  void on_taken(const std::string& key, const tenure& terms) override { keys[key] = terms; }
+  void on_taken(const std::string& key, const tenure& terms) override {
+    keys[key] = terms;
+    lapsed_keys.erase(key);
+  }
+  void on_lapsed(const std::string& key) override { lapsed_keys.insert(key); }
+  void on_abandoned(std::size_t key_count) override { abandoned_count += key_count; }
   void on_displaced(const std::string& key, const node_id&, bool is_conflict) override {
     EXPECT_EQ(keys.erase(key), 1U) << "the application does not have " << key;
     losses.emplace_back(key, is_conflict);
@@ -39,7 +44,9 @@ struct table_host final : key_table::listener {
   std::map<node_id, std::deque<key_update>> outboxes;
   std::map<std::uint64_t, lookup_answer> answers;
   std::map<std::string, tenure> keys;
+  std::set<std::string> lapsed_keys;
   key_losses losses;
+  std::size_t abandoned_count = 0;
 };
 
 class table_network {
@@ -68,8 +75,9 @@ class table_network {
   void set_view(std::size_t node, const node_numbers& members) {
     hosts[node].roster.peers.clear();
     for (const std::size_t member : members) {
-      if (member != node)
-        hosts[node].roster.peers.push_back({id(member), cluster::service_state::present});
+      if (member == node) continue;
+      hosts[node].roster.peers.push_back({id(member), cluster::service_state::present});
+      hosts[node].roster.peers.back().host = hosts[member].roster.host;
     }
     push_roster(node);
   }

@@ -316,7 +316,11 @@ class Affinity {
         const { key, terms } = read.keyTaken(fields);
         return () => keys.onTaken(key, terms);
       }
-      case fromChild.keyLost: return keys.onLost.bind(keys, read.keyLost(fields).key);
+      case fromChild.keyLost: {
+        const { key, isLapsed } = read.keyLost(fields);
+        return () => (isLapsed ? keys.onLapsed(key) : keys.onLost(key));
+      }
+      case fromChild.keyLease: return keys.onLease.bind(keys, read.keyLease(fields));
       case fromChild.workerNote: {
         const { worker, payload } = read.workerNote(fields);
         return () => workers.onNote(worker, payload);

@@ -45,7 +45,8 @@ const read = {
     key: fields.text(),
     terms: { sinceUs: fields.number(), generation: fields.number(), account: fields.number(), isUsed: fields.flag() },
   }),
-  keyLost: (fields) => ({ key: fields.text() }),
+  keyLost: (fields) => ({ key: fields.text(), isLapsed: fields.flag() }),
+  keyLease: (fields) => ({ heldAtMs: fields.number(), isOutnumbered: fields.flag() }),
   workerNote: (fields) => ({ worker: fields.text(), payload: fields.bytes() }),
   workerLost: (fields) => ({ worker: fields.text() }),
   workers: (fields) => ({

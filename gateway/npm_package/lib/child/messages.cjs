@@ -17,13 +17,14 @@ const fromChild = Object.freeze({
   outgoing: 10, drained: 11, claimed: 12, peerMessage: 13, outcome: 14, gapFound: 15, ready: 16, alive: 17, bytesSent: 18,
   translate: 19, operatorEvent: 20, traced: 21, keyLocated: 22, keyTaken: 23, keyLost: 24, workerNote: 25, workerLost: 26,
   workers: 27, pipeOutput: 28, pipeResumes: 29, pipeLinkReady: 30, removalBegins: 31, removalEnds: 32, acksKept: 33,
+  keyLease: 34,
 });
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
 const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4, sent: 5 });
 const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6, lost: 7 });
 const lookupModes = Object.freeze({ spread: 0, claim: 1, make: 2 });
-const lookupResults = Object.freeze({ held: 0, offered: 1, overLimit: 2, unavailable: 3 });
+const lookupResults = Object.freeze({ held: 0, offered: 1, overLimit: 2, unavailable: 3, outnumbered: 4 });
 const routeActions = Object.freeze({ pause: 0, take: 1, giveBack: 2 });
 const keyEvents = Object.freeze({ joined: 0, restored: 1, moved: 2, conflict: 3, rule: 4, limit: 5, unavailable: 6 });
 const reasons = ['transport error', 'transport close', 'forced close', 'ping timeout', 'parse error', 'server shutting down',

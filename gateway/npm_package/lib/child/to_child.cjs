@@ -7,7 +7,8 @@ const { toChild } = require('./messages.cjs');
  * @import { Frame, PacketFlags } from './fields.cjs'
  * @typedef {{ nsp: string, rooms: string[], except: string[], isLocal?: boolean }} SocketSelection
  * @typedef {{ address: string, forwardedFor: string }} ClientOrigin
- * @typedef {{ sinceUs: number, generation: number, account: number, isUsed: boolean }} Tenure See key_messages.hpp.
+ * @typedef {{ sinceUs: number, generation: number, account: number, isUsed: boolean, isLapsed?: boolean }} Tenure
+ *   See key_messages.hpp. A lapsed key is not served until the child has won it again.
  * @typedef {{ session: number, address: string, request: Frame, server: string, sessionId: string, pipe: number,
  *   socketOffer: string, isPipeLink: boolean }} PassedUpgrade
  */
@@ -196,9 +197,9 @@ class ToChild {
     this.#begin(toChild.refusal).number(session).text(nsp).text(id).text(user).text(reason);
   }
 
-  /** @type {(keysMax: number, isStopping: boolean) => void} */
-  serveKeys(keysMax, isStopping) {
-    this.#begin(toChild.serveKeys).number(keysMax).flag(isStopping);
+  /** @type {(keysMax: number, isStopping: boolean, hasStore?: boolean) => void} */
+  serveKeys(keysMax, isStopping, hasStore) {
+    this.#begin(toChild.serveKeys).number(keysMax).flag(isStopping).flag(hasStore);
   }
 
   /** @type {(number: number, key: string, onlyFinds: boolean, mode: number, user: string, origin: ClientOrigin) => void} */
@@ -207,10 +208,10 @@ class ToChild {
       .text(origin.forwardedFor);
   }
 
-  /** @type {(key: string, terms: Tenure) => void} */
-  holdKey(key, terms) {
+  /** @type {(key: string, terms: Tenure, isLapsed?: boolean) => void} */
+  holdKey(key, terms, isLapsed) {
     this.#begin(toChild.holdKey).text(key).number(terms.sinceUs).number(terms.generation).number(terms.account)
-      .flag(terms.isUsed);
+      .flag(terms.isUsed).flag(isLapsed);
   }
 
   /** @type {(key: string) => void} */

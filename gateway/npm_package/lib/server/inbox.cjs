@@ -202,6 +202,7 @@ class Inbox {
       case fromChild.acksKept:
       case fromChild.keyTaken:
       case fromChild.keyLost:
+      case fromChild.keyLease:
       case fromChild.workerNote:
       case fromChild.workerLost:
       case fromChild.workers: return listener.readAffinity(kind, fields);

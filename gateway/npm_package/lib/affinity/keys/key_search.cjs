@@ -107,8 +107,7 @@ class KeySearch {
     if (!this.#workers.child) throw new Refusal('unavailable');
     const location = await this.askChild(key, claimant, maySpread ? lookupModes.spread : lookupModes.claim);
     if (!location || location.result === lookupResults.held) return location?.worker;
-    if (location.result === lookupResults.overLimit) throw new Refusal('limit');
-    if (location.result === lookupResults.unavailable) throw new Refusal('unavailable');
+    if (location.result !== lookupResults.offered) throw Refusal.ofLookup(location.result);
     return await this.#offer(location.worker, key, claimant) ?? (maySpread ? this.#locate(key, claimant, false) : undefined);
   }
 

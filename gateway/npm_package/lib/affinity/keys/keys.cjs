@@ -7,6 +7,7 @@ const { keyEvents, lookupResults } = require('../../child/messages.cjs');
 const { mirrorOf } = require('../../adapter/mirror.cjs');
 const { KeyLife } = require('./key_life.cjs');
 const { KeySearch } = require('./key_search.cjs');
+const { Lease } = require('./lease.cjs');
 const { Loader, warnOfStaleLoad } = require('./loader.cjs');
 const { Refusal, applicationKey } = require('./rules.cjs');
 const { TimerWheel } = require('./timer_wheel.cjs');
@@ -115,6 +116,7 @@ class Keys {
   #givenKeys = new Set();
   /** @type {TimerWheel<HeldKey>} Its time stands still while the event loop is blocked, or the server has no child. */
   #checks = new TimerWheel();
+  #lease = new Lease();
   #affinity;
   #workers;
   #search;
@@ -183,13 +185,13 @@ class Keys {
   /** @param {boolean} isStopping */
   setStopping(isStopping) {
     this.isStopping = isStopping;
-    this.#workers.child?.link.toChild.serveKeys(this.#keysMax, isStopping);
+    this.#workers.child?.link.toChild.serveKeys(this.#keysMax, isStopping, this.#affinity.rules.load !== undefined);
     this.#workers.child?.link.flushNow();
   }
 
   /** @param {HeldKey} entry */
   #announce({ key, tenure }) {
-    this.#workers.child?.link.toChild.holdKey(key, tenure);
+    this.#workers.child?.link.toChild.holdKey(key, tenure, tenure.isLapsed);
   }
 
   /** @type {(event: keyof typeof keyEvents, key: string, socket?: Socket, holder?: string) => void} */
@@ -257,7 +259,7 @@ class Keys {
     const hasHolder = location?.result === lookupResults.held;
     entry.vote = undefined;
     if (!location || !entry.isUnconfirmed) return void this.#step(entry, { kind: 'win' });
-    const refusal = new Refusal(location.result === lookupResults.overLimit ? 'limit' : 'unavailable');
+    const refusal = Refusal.ofLookup(location.result);
     if (hasHolder) this.report('conflict', entry.key, undefined, location.worker);
     else this.noteRefusal(refusal, entry.key);
     reportLoss(entry.key, hasHolder ? undefined : refusal);
@@ -414,6 +416,19 @@ class Keys {
     if (this.#affinity.rules.load) this.#tellWinner(entry);
   }
 
+  /** @param {string} key keeps its state, but another worker may take it, and store changes */
+  onLapsed(key) {
+    const entry = this.held.get(key);
+    if (!entry) return;
+    entry.tenure.isLapsed = true;
+    if (this.#affinity.rules.load) this.#loader.unload(entry);
+  }
+
+  /** @param {Parameters<Lease['update']>[0]} report */
+  onLease(report) {
+    if (this.#lease.update(report)) for (const entry of [...this.held.values()]) closeMembers(entry);
+  }
+
   // -- sockets and requests --
 
   /** @param {HeldKey} entry */
@@ -429,25 +444,31 @@ class Keys {
   /** @type {(key: string) => HeldKey | undefined} nothing unless this worker can serve the key at once */
   active(key) {
     const entry = this.held.get(key);
-    if (entry?.life.phase !== 'serving' || this.isSuspended || this.#loader.isDue(entry)) return undefined;
+    if (entry?.life.phase !== 'serving' || this.isSuspended || this.mustWait(entry)) return undefined;
     this.touch(entry);
     return entry;
   }
 
   /**
-   * Like `active`, but it waits for the end of a vote or a handover, and for the rule `load`. Throws a `Refusal` if that fails.
+   * Like `active`, but it waits for the end of a vote or a handover, for the lease and for `load`. Throws a `Refusal` if that fails.
    * @type {(key: string) => Promise<HeldKey | undefined>}
    */
   async own(key) {
     for (let entry; (entry = this.held.get(key));) {
       if (entry.life.phase !== 'serving') await (entry.vote ?? entry.pause);
+      else if (!this.#lease.covers(entry)) await this.#lease.awaitCover(entry);
       else if (this.#loader.isDue(entry)) await this.#load(entry);
       else break;
     }
     return this.isClosed ? undefined : this.active(key);
   }
 
-  /** @type {(entry?: HeldKey) => boolean} true if its traffic must wait for `own` to run the rule `load` */
+  /** @type {(entry?: HeldKey) => boolean} true if its traffic must wait for `own` */
+  mustWait(entry) {
+    return entry !== undefined && (this.#loader.isDue(entry) || !this.#lease.covers(entry)) && this.isHeld(entry);
+  }
+
+  /** @type {(entry?: HeldKey) => boolean} true if the rule `load` has to run before its next traffic */
   needsLoad(entry) {
     return entry !== undefined && this.#loader.isDue(entry) && this.isHeld(entry);
   }

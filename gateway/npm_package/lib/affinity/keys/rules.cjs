@@ -3,6 +3,7 @@
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { within } = require('./waits.cjs');
+const { lookupResults } = require('../../child/messages.cjs');
 const { warnOnce, withCode } = require('../../base/warnings.cjs');
 const { ruleMs } = require('../../base/timeouts.cjs');
 
@@ -54,6 +55,18 @@ class Refusal extends Error {
     super(refusalTexts[reason], { cause });
     this.reason = reason;
     this.code = refusalCodes[reason];
+  }
+
+  /** @param {boolean} isOutnumbered */
+  static unavailable(isOutnumbered) {
+    const refusal = new Refusal('unavailable');
+    if (isOutnumbered) refusal.message += ', because too few hosts are reachable';
+    return refusal;
+  }
+
+  /** @param {number} result of a lookup that has failed */
+  static ofLookup(result) {
+    return result === lookupResults.overLimit ? new Refusal('limit') : Refusal.unavailable(result === lookupResults.outnumbered);
   }
 }
 

@@ -25,7 +25,7 @@ const { admissionMs } = require('../../base/timeouts.cjs');
  * @template {Item} Input
  * @typedef {object} Facts What the route reads, but does not own.
  * @property {boolean} isPaused is true while one of the socket's keys is handed over
- * @property {boolean} needsLoad is true if the state of the socket's last key must be loaded again
+ * @property {boolean} needsLoad is true if the state of the socket's last key must be loaded again, or waits for the lease
  * @property {unknown} delayedCall is set while the handlers of a delivered packet wait for that
  * @property {boolean} ruleReadsSocket is true if the rule `event` may read what the handlers of earlier events set
  * @property {(key: string) => boolean} isServed

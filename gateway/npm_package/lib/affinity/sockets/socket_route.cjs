@@ -106,7 +106,7 @@ class SocketRoute {
   }
 
   get needsLoad() {
-    return this.#keys.needsLoad(this.lastEntry);
+    return this.#keys.mustWait(this.lastEntry);
   }
 
   get ruleReadsSocket() {
