@@ -28,10 +28,19 @@ void affinity_ledger::take(std::size_t machine, const std::string& key,
                            const affinity::tenure& terms) {
   key_history& history = change(machine, key, terms.is_used ? "makes" : "takes");
   history.holders[machine] = terms;
-  if (minority.contains(machine)) fail(machine, "takes " + key + " in a minority");
+  if (history.lapsed.erase(machine) != 0) {
+    ++totals.regained_keys;
+  } else if (minority.contains(machine)) {
+    fail(machine, "takes " + key + " in a minority");
+  }
+  for (const auto& [other, other_terms] : history.holders) {
+    const std::string reason = other == machine ? "" : objection(machine, other, key);
+    if (!reason.empty()) fail(machine, fmt::format("takes {} from n{}, {}", key, other, reason));
+  }
   if (!is_whole_) return;
   ++totals.voted_keys;
-  if (history.holders.size() > 1) fail(machine, "is a second holder of " + key);
+  if (history.holders.size() > 1 + history.lapsed.size())
+    fail(machine, "is a second holder of " + key);
 }
 
 void affinity_ledger::hold(std::size_t machine, const std::string& key,
@@ -42,6 +51,7 @@ void affinity_ledger::hold(std::size_t machine, const std::string& key,
 void affinity_ledger::yield(std::size_t machine, const std::string& key) {
   key_history& history = change(machine, key, "yields");
   const auto loser = history.holders.extract(machine);
+  if (history.lapsed.erase(machine) != 0) return;  // `take` has judged the winner.
   // An unused key yields to the claim for a made key, which may still fail. The winner of a used
   // key may have ended before the loser could learn of that.
   if (!loser || !loser.mapped().is_used || history.ended_at > whole_at_ - news_time) return;
@@ -54,6 +64,7 @@ void affinity_ledger::yield(std::size_t machine, const std::string& key) {
 }
 
 void affinity_ledger::end(std::size_t machine, const std::string& key) {
+  keys_[key].lapsed.erase(machine);
   if (keys_[key].holders.erase(machine) != 0) change(machine, key, "ends").ended_at = world_.now();
 }
 

@@ -15,6 +15,7 @@ struct affinity_totals {
   std::size_t voted_keys = 0;  // Only the keys that were taken in a whole cluster count.
   std::size_t handovers = 0;
   std::size_t conflicts = 0;
+  std::size_t regained_keys = 0;  // The keys that have served again after a lapse.
   std::size_t returned_keys = 0;  // The keys that applications have given to new children.
   std::size_t comparisons = 0;
 };
@@ -26,6 +27,7 @@ class affinity_ledger {
 
   struct key_history {
     std::map<std::size_t, affinity::tenure> holders;  // The index is the machine.
+    std::set<std::size_t> lapsed;                     // These holders do not serve the key.
     time_point changed_at{};
     time_point ended_at{};  // When an application has last released the key, or has ended with it.
   };
@@ -37,6 +39,9 @@ class affinity_ledger {
   void take(std::size_t machine, const std::string& key, const affinity::tenure& terms);
   /// Notes that a table has got a used, restored or returned key from its application.
   void hold(std::size_t machine, const std::string& key, const affinity::tenure& terms);
+  void lapse(std::size_t machine, const std::string& key) {
+    change(machine, key, "suspends").lapsed.insert(machine);
+  }
   /// Notes that a machine has given a key up because another machine has it.
   void yield(std::size_t machine, const std::string& key);
   /// Notes that a key has ended, at its application's wish or with its process.
@@ -51,11 +56,15 @@ class affinity_ledger {
   [[nodiscard]] bool is_whole_since(time_point start) const {
     return split_at_ < start && is_whole_;
   }
+  [[nodiscard]] time_point whole_at() const { return whole_at_; }
   [[nodiscard]] bool is_whole() const { return is_whole_; }
 
   /// The machines that must know by now that they reach fewer than `members_min` members.
   std::set<std::size_t> minority;
   affinity_totals totals;
+  /// Says why a machine may not take a key that a second machine has, or returns nothing.
+  std::function<std::string(std::size_t taker, std::size_t holder, const std::string& key)>
+      objection;
 
  private:
   key_history& change(std::size_t machine, const std::string& key, std::string_view verb);

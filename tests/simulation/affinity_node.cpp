@@ -32,6 +32,7 @@ struct affinity_node::service final : cluster::service {
     host.table_.lost(peer_id);
   }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
 
   affinity_node& host;
 };

@@ -24,6 +24,7 @@ class affinity_node final : public service_node, private affinity::key_table::li
                             const node_id& holder) = 0;
     virtual void on_taken(const std::string& key, const affinity::tenure& terms) = 0;
     virtual void on_displaced(const std::string& key, const node_id& holder, bool is_conflict) = 0;
+    virtual void on_lapsed(const std::string& key) = 0;
     virtual void on_note(const node_id& sender, const affinity::key_change& note) = 0;
     virtual void on_stopping() = 0;
     /// Reports, once, that the node has released all keys or has crashed.
@@ -54,6 +55,8 @@ class affinity_node final : public service_node, private affinity::key_table::li
                   const node_id& holder) override;
   void on_taken(const std::string& key, const affinity::tenure& terms) override;
   void on_displaced(const std::string& key, const node_id& holder, bool is_conflict) override;
+  void on_lapsed(const std::string& key) override { application_->on_lapsed(key); }
+  void on_abandoned(std::size_t) override {}
   [[nodiscard]] std::uint64_t wall_time_us() const override { return machine_.wall_microseconds(); }
 
   void settle() override;

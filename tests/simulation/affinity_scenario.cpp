@@ -34,6 +34,7 @@ void affinity_scenario::begin(world& machines, const plan& faults) {
   plan_ = faults;
   random_ = seeded_random(plan_.seed ^ 0x6b6579U);
   ledger_.emplace(machines, [this](const std::string& message) { violated(*world_, message); });
+  ledger_->objection = std::bind_front(&affinity_scenario::objection, this);
   if (plan_.seed % 3 == 0) options_.members_min = plan_.machines / 2 + 1;
   if (!plan_.rolling && random_.below(2) == 0) options_.link.unreachable_after = seconds(6);
   options_.is_audited = false;
@@ -53,7 +54,7 @@ std::unique_ptr<node> affinity_scenario::make(environment& env, const boot_info&
   affinity_worker& worker = workers_[boot.machine];
   auto child = std::make_unique<affinity_node>(env, boot, options_, world_->now(), worker);
   world_->persist_epoch(boot.machine, child->swim().self().epoch);
-  worker.attach(*child);
+  worker.attach(*child, has_store());
   unsettled_at_ = world_->now();
   find_minority();  // The new node may complete a majority before the next watch.
   return child;
@@ -121,6 +122,25 @@ void affinity_scenario::settled(world&) {
 
 // -- the checks -----------------------------------------------------------------------------------
 
+std::string affinity_scenario::objection(std::size_t taker, std::size_t holder,
+                                         const std::string& key) {
+  affinity_node* const rival = workers_[holder].child();
+  if (!workers_[taker].child()->roster().votes.has_votes || rival == nullptr ||
+      ledger_->whole_at() < workers_[holder].childless_at())
+    return "";
+  if (rival->table().holder_of(key) == rival->self() &&
+      world_->now() < rival->core().pause_deadline())
+    return "which serves it";
+  const bool is_used = ledger_->keys().at(key).holders.at(holder).is_used;
+  return is_used && !has_store() ? "which has its only state" : "";
+}
+
+bool affinity_scenario::may_all_take() const {
+  return std::ranges::all_of(live_machines(), [this](std::size_t machine) {
+    return workers_[machine].child()->roster().votes.may_take();
+  });
+}
+
 void affinity_scenario::watch() {
   const time_point now = world_->now();
   world_->at(now + watch_interval, [this] { watch(); });
@@ -181,6 +201,7 @@ void affinity_scenario::find_minority() {
 
 void affinity_scenario::compare_tables() {
   compared_at_ = world_->now();
+  if (!may_all_take()) return;
   const auto machines = live_machines();
   for (const auto& [key, history] : ledger_->keys()) {
     if (world_->now() < history.changed_at + seconds(1)) continue;
@@ -216,7 +237,7 @@ void affinity_scenario::check_spread() {
 }
 
 void affinity_scenario::end(world&) {
-  if (live_machines().size() >= options_.members_min) check_spread();
+  if (live_machines().size() >= options_.members_min && may_all_take()) check_spread();
   if (!live_machines().empty() && world_->now() > compared_at_ + seconds(2))
     violated(*world_, "the cluster has not settled");
   for (affinity_worker& worker : workers_) worker.detach();

@@ -1,12 +1,15 @@
 // Affinity under faults. Applications race for keys, and make, use, release and hand over keys.
 // Beyond the plan's faults, children restart and nodes pause for up to 1.5 s. With an odd seed the
-// wall clocks differ by minutes, and with every third seed `members_min` is a majority.
+// wall clocks differ by minutes, and with every third seed `members_min` is a majority. Most
+// seeds have the votes of hosts, and with every fourth seed the applications have a store.
 //
 // The cluster is *whole* except from the start of a partition or a long pause until the rosters
 // have been complete again for a while. Crashes, restarts, joins and leaves keep it whole.
 //
 // At any time: each lookup gets one answer in time. A node loses a used key only if another keeps
 // it with an older used claim. A minority takes no key.
+// While the hosts vote: no node takes a key that another serves. Without a store, it takes none
+// that another has used, unless that application's child has restarted.
 // In a whole cluster: no vote gives a key a second holder, and no node with a quorum refuses a key
 // that is not made.
 // While the rosters are complete: an unchanged key has at most one holder, which all tables name.
@@ -40,6 +43,10 @@ class affinity_scenario final : public scenario {
   void work();
   void disturb();
 
+  [[nodiscard]] bool has_store() const { return plan_.seed % 4 == 0; }
+  [[nodiscard]] std::string objection(std::size_t taker, std::size_t holder,
+                                      const std::string& key);
+  [[nodiscard]] bool may_all_take() const;
   void watch();
   [[nodiscard]] bool has_splitting_fault() const;
   [[nodiscard]] bool are_rosters_complete() const;

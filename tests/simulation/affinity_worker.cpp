@@ -21,12 +21,14 @@ void affinity_worker::deliver_later(link_queue& queue) {
   });
 }
 
-void affinity_worker::attach(affinity_node& child) {
+void affinity_worker::attach(affinity_node& child, bool has_store) {
+  attached_at_ = world_.now();
   child_ = &child;
   is_stopping_ = is_restarting_ = false;
   ledger_.totals.returned_keys += keys_.size();
-  for (const auto& [key, terms] : keys_) adopt(key, terms);
-  post(to_child_, [this] {
+  for (const auto& [key, terms] : keys_) adopt(key, terms, lapsed_keys_.contains(key));
+  post(to_child_, [this, has_store] {
+    child_->table().set_has_store(has_store);
     child_->table().set_limit(100'000);
     child_->table().set_phase(affinity::node_phase::serving);
   });
@@ -76,6 +78,8 @@ void affinity_worker::on_located(std::uint64_t number, affinity::lookup_result r
   if (result == affinity::lookup_result::offered)
     return post(to_application_, [this, holder, key = lookup.key] { on_offer_(holder, key); });
   if (lookup.is_made) return;  // It outwaits neither a short pause nor an orphan.
+  const quorum::verdict& votes = child_->roster().votes;
+  if (!votes.may_take() || votes.may_return) return;
   if (child_->roster().has_quorum && !is_stopping_ && ledger_.is_whole_since(lookup.asked_at)) {
     ledger_.fail(machine_, "refuses " + lookup.key + " in a whole cluster");
   }
@@ -94,6 +98,7 @@ void affinity_worker::on_taken(const std::string& key, const affinity::tenure& t
   ledger_.take(machine_, key, terms);
   post(to_application_, [this, key, terms] {
     keys_[key] = terms;
+    lapsed_keys_.erase(key);
     if (world_.random().below(2) == 0) use(key);
   });
 }
@@ -107,8 +112,14 @@ void affinity_worker::on_displaced(const std::string& key, const node_id&, bool 
   });
 }
 
+void affinity_worker::on_lapsed(const std::string& key) {
+  ledger_.lapse(machine_, key);
+  post(to_application_, [this, key] { lapsed_keys_.insert(key); });
+}
+
 void affinity_worker::use(const std::string& key) {
-  if (!keeps(key) || std::exchange(keys_.at(key).is_used, true)) return;
+  if (!keeps(key) || lapsed_keys_.contains(key) || std::exchange(keys_.at(key).is_used, true))
+    return;
   post(to_child_, [this, key, terms = keys_.at(key)] {
     if (ledger_.keys().at(key).holders.contains(machine_)) ledger_.hold(machine_, key, terms);
     child_->table().hold(key, terms, world_.now());
@@ -125,13 +136,18 @@ void affinity_worker::release(const std::string& key) {
   keys_.erase(key);
 }
 
-void affinity_worker::adopt(const std::string& key, affinity::tenure terms) {
+void affinity_worker::adopt(const std::string& key, affinity::tenure terms, bool is_lapsed) {
   ledger_.touch(key);
   ++terms.generation;
   keys_[key] = terms;
-  post(to_child_, [this, key, terms] {
+  if (is_lapsed) {
+    lapsed_keys_.insert(key);
+  } else {
+    lapsed_keys_.erase(key);
+  }
+  post(to_child_, [this, key, terms, is_lapsed] {
     ledger_.hold(machine_, key, terms);
-    child_->table().hold(key, terms, world_.now());
+    child_->table().hold(key, terms, world_.now(), is_lapsed);
   });
 }
 
@@ -141,9 +157,9 @@ void affinity_worker::hand_over(const std::string& key) {
   const node_id target = peers[world_.random().below(peers.size())].id;
   if (child_->table().phase_of(target) != affinity::node_phase::serving) return;
   leaving_keys_.insert(key);
-  post(to_child_, [this, target, key, terms = keys_.at(key)] {
-    child_->send_note(target, {affinity::change_kind::hold, key, terms});
-  });
+  using enum affinity::change_kind;
+  const affinity::key_change note{lapsed_keys_.contains(key) ? claim : hold, key, keys_.at(key)};
+  post(to_child_, [this, target, note] { child_->send_note(target, note); });
 }
 
 // The old holder gives the key up when its table learns of the later generation.
@@ -151,7 +167,7 @@ void affinity_worker::on_note(const node_id&, const affinity::key_change& note) 
   post(to_application_, [this, note] {
     if (is_stopping_ || keys_.contains(note.key)) return;
     ++ledger_.totals.handovers;
-    adopt(note.key, note.terms);
+    adopt(note.key, note.terms, note.kind == affinity::change_kind::claim);
   });
 }
 
