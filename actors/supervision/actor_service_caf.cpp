@@ -130,6 +130,12 @@ class actor_service_driver final : public actor_service {
 
   // The functions below run on the service lane.
   void on_roster(const cluster::roster& members) override {
+    is_cut_off_ = !members.has_quorum || !members.votes.may_keep();
+    // The other side will start successors, so the wait for promised answers ends.
+    if (is_cut_off_ && is_leaving_) {
+      for (const auto& [name, supervisor] : running_)
+        caf::anon_send_exit(supervisor.control, caf::exit_reason::user_shutdown);
+    }
     elect([&](auto& election) { election.set_roster(members); });
   }
   void on_message(const node_id& sender, bytes message) override {
@@ -205,6 +211,7 @@ class actor_service_driver final : public actor_service {
   bool has_cut_singleton_ = false;  // True if a singleton was killed in this stop.
   bool is_leaving_ = false;
   bool is_closing_ = false;
+  bool is_cut_off_ = false;  // True if this node reaches too few others to keep its singletons.
   time_point answers_until_{};
 };
 
@@ -429,7 +436,7 @@ time_point actor_service_driver::turn(time_point now) {
   // A singleton that ends for another reason than a stop may have a successor already.
   for (const std::string& name : orders.stops) {
     drain_supervisor(running_.at(name).control, caf::exit_reason::user_shutdown,
-                     is_leaving_ ? answer_time_ : duration());
+                     is_leaving_ && !is_cut_off_ ? answer_time_ : duration());
   }
   notify_watchers(changed);
   if (const std::size_t unread = is_closing_ ? names_->unread_bytes_for_names() : 0;
