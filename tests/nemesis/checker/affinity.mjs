@@ -9,15 +9,23 @@ export { crashes, leaks } from './processes.mjs';
 const audited = ({ rounds }) => rounds.filter(({ games }) => games);
 const describe = ({ line, key, entrance, boot, sentAt }) => `line ${line} of ${key} (${entrance} at ${boot}, ${seconds(sentAt)})`;
 
-/** No worker gets a key that another still has. */
+/** Whether the second tenure has begun while the worker of the first was cut off for long enough, and has served no more. */
+function isTakenOver(timeline, { boot, playedAt }, taker) {
+  const [one, other, { from }] = [boot, taker.boot, taker];
+  return !(playedAt > from) &&
+    (timeline.storesGames ? timeline.mayBeCutOff(one, other, from) : timeline.holdMayHaveEnded(one, other, from));
+}
+
+/** No worker gets a key that another still serves. Without a store, a key waits for its absent worker until the hold ends. */
 export function* doubleHolders(timeline) {
   for (const [key, tenures] of tenuresOf(timeline)) {
     const holders = tenures.filter((tenure) => !isUncommitted(tenure)).sort((a, b) => a.from - b.from);
-    for (const [index, { worker, from }] of holders.entries()) {
-      const rival = holders.slice(0, index).find((earlier) => earlier.worker !== worker && from < earlier.to);
-      if (!rival) continue;
-      yield unless({ split: timeline.maySplit('backend', from, from) },
-        `${worker} got ${key} at ${seconds(from)}, which ${rival.worker} had since ${seconds(rival.from)}`);
+    for (const [index, taker] of holders.entries()) {
+      const { worker, from } = taker;
+      for (const rival of holders.slice(0, index).filter((earlier) => earlier.worker !== worker && from < earlier.to)) {
+        yield unless({ takenOver: isTakenOver(timeline, rival, taker) },
+          `${worker} got ${key} at ${seconds(from)}, which ${rival.worker} had since ${seconds(rival.from)}`);
+      }
     }
   }
 }
@@ -31,7 +39,6 @@ export function* doubleCreations(timeline) {
     if (first === creation) continue;
     const { endingAt, killed } = timeline.boots.findLast((boot) => boot.worker === first.worker);
     yield unless({
-      split: timeline.maySplit('backend', first.sentAt, answeredAt),
       holderEnded: endingAt < answeredAt && (killed || timeline.storesGames),
     }, `${first.worker} (${first.entrance}) and ${worker} (${entrance}) have both confirmed ${code} at ${seconds(answeredAt)}`);
   }
@@ -67,18 +74,15 @@ export function* strandedPlayers(timeline) {
   }
 }
 
-/** A worker loses a game only to an older one. A game is created a moment after its claim, or after the end of a pause. */
+const hasTaker = (timeline, tenures, loser) => tenures.some((taker) => taker.worker !== loser.worker &&
+  overlaps({ from: loser.from, to: loser.lostAt }, taker.from) && isTakenOver(timeline, loser, taker));
+
+/** A worker loses a game only to one that has taken it over. */
 export function* wrongLosers(timeline) {
   for (const [key, tenures] of tenuresOf(timeline)) {
-    const originOf = ({ game }) => tenures.find((tenure) => tenure.game === game && !tenure.isRestored);
-    const mayBeOlder = (rival, loser) =>
-      rival.from < loser.from + timeline.flight_ms || timeline.wasPaused(rival.boot, rival.from, rival.from);
     for (const loser of tenures.filter(({ lostAt }) => lostAt !== undefined)) {
-      const rivals = tenures.filter((rival) => rival !== loser && overlaps(rival, loser.from, loser.lostAt));
-      yield unless({
-        uncommitted: isUncommitted(loser),
-        olderRival: rivals.some((rival) => mayBeOlder(originOf(rival), originOf(loser))),
-      }, `${loser.worker} lost ${key} at ${seconds(loser.lostAt)}, and no other worker had an older game`);
+      yield unless({ uncommitted: isUncommitted(loser), takenOver: hasTaker(timeline, tenures, loser) },
+        `${loser.worker} lost ${key} at ${seconds(loser.lostAt)}, and no other worker had taken it over`);
     }
   }
 }
@@ -94,11 +98,10 @@ export function* lostLines(timeline) {
     const hasEnded = round.games.reads[key].some(({ game }) => game !== play.game);
     const holders = tenures.get(key).filter((tenure) => hasEnded && tenure.game === play.game);
     const ended = holders.filter((tenure) => !isUncommitted(tenure) && round.has(tenure.boot.endingAt)).map(({ boot }) => boot);
-    const hasRival = ({ from, lostAt }) =>
-      tenures.get(key).some((rival) => rival.game !== play.game && overlaps(rival, from, lostAt));
     yield unless({
       holderKilled: !timeline.storesGames && ended.some(({ killed }) => killed),
-      conflict: holders.some((tenure) => round.has(tenure.lostAt) && hasRival(tenure)),
+      takenOver: !timeline.storesGames &&
+        holders.some((one) => round.has(one.lostAt) && hasTaker(timeline, tenures.get(key), one)),
       stopInFault: ended.some(({ endingAt, endedAt }) => timeline.isShaken(endingAt, endedAt)),
     }, `after ${round.name}, ${describe(play)} is not at position ${position}, where ${play.worker} put it`);
   }
@@ -120,17 +123,13 @@ export function* misappliedLines(timeline) {
   }
 }
 
-/** A side below the quorum creates no game, except for a claim that was in flight when the cut began. */
+/** At most one side of a cut creates games, except for a claim that was in flight when the cut began. */
 export function* minorityKeys(timeline) {
-  const { faults, boots, gameChanges, quorum, flight_ms } = timeline;
+  const { faults, gameChanges, flight_ms } = timeline;
   for (const { side, others, from, to } of faults.filter(({ kind }) => ['cut', 'reject'].includes(kind))) {
-    for (const { change, key, worker, at } of gameChanges) {
-      if (change !== 'created' || at < from + flight_ms || at > to) continue;
-      const beyond = side.includes(timeline.boot(worker).slot) ? others : side;
-      const reached =
-        boots.filter(({ slot, startedAt, endedAt }) => !beyond.includes(slot) && startedAt < at && !(endedAt < from));
-      if (new Set(reached.map(({ slot }) => slot)).size < quorum) yield `${worker} took ${key} in a minority at ${seconds(at)}`;
-    }
+    const [one, other] = [side, others].map((slots) => gameChanges.find(({ change, worker, at }) =>
+      change === 'created' && at >= from + flight_ms && at <= to && slots.includes(timeline.boot(worker).slot)));
+    if (one && other) yield `${one.worker} took ${one.key} and ${other.worker} took ${other.key} in the cut at ${seconds(from)}`;
   }
 }
 
@@ -157,11 +156,11 @@ export function* failedPlays(timeline) {
 export function* closedPlayers(timeline) {
   const tenures = tenuresOf(timeline);
   for (const seat of timeline.seats.filter(({ game, to, closedByClient }) => game && to !== undefined && !closedByClient)) {
-    const { frontAway, holderEnded, holderCutOff } = disturbances(timeline, tenures, seat, seat.to, seat.to);
+    const { frontAway, holderEnded, holderCutOff, outnumbered } = disturbances(timeline, tenures, seat, seat.to, seat.to);
     // A forwarded poll may wait for its dead holder for longer than the key does.
     const isOrphan = timeline.boots.some(({ worker, endingAt }) => worker === seat.worker && overlaps(seat, endingAt));
     const earlierKeyLost = endsWithEarlierKey(timeline, seat);
-    yield unless({ frontAway, holderEnded: holderEnded || isOrphan, holderCutOff, earlierKeyLost },
+    yield unless({ frontAway, holderEnded: holderEnded || isOrphan, holderCutOff, outnumbered, earlierKeyLost },
       `a client of ${seat.key} at ${seat.boot} was closed at ${seconds(seat.to)}: ${seat.reason}`);
   }
 }

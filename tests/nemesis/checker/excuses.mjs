@@ -32,12 +32,14 @@ export const excusesOfRules = {
 };
 
 export const excusesOfAffinity = {
-  doubleHolders: ['split'],
-  doubleCreations: ['split', 'holderEnded'],
-  wrongLosers: ['uncommitted', 'olderRival'],
-  lostLines: ['holderKilled', 'conflict', 'stopInFault'],
-  failedPlays: ['frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'undecided', 'offerLost', 'earlierKeyLost'],
-  closedPlayers: ['frontAway', 'holderEnded', 'holderCutOff', 'earlierKeyLost'],
+  doubleHolders: ['takenOver'],
+  doubleCreations: ['holderEnded'],
+  wrongLosers: ['uncommitted', 'takenOver'],
+  lostLines: ['holderKilled', 'takenOver', 'stopInFault'],
+  failedPlays: [
+    'frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'outnumbered', 'undecided', 'offerLost', 'earlierKeyLost',
+  ],
+  closedPlayers: ['frontAway', 'holderEnded', 'holderCutOff', 'outnumbered', 'earlierKeyLost'],
 };
 
 export const allExcuses = { ...excusesOfRules, ...excusesOfAffinity };

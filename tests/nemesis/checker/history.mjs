@@ -28,7 +28,7 @@ export function emptyHistory(slowness = 1) {
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
-    /** The `cluster_members_min` that the entities with copies or the keys need, or 0 if they need no quorum. */
+    /** The `cluster_members_min` that the entities with copies need, or 0 if they need no quorum. */
     quorum: 0,
     /** The `descriptorCount` and `memory_bytes` that each node may have, and the `disk_bytes` of all. Each may be absent. */
     limits: {},
@@ -64,7 +64,7 @@ export function emptyHistory(slowness = 1) {
     pages: [], // { room, boot, sentAt, answeredAt, entries, complete, error }, for each read of a log's end under load
     revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, warning, error }
     visits: [], // { user, boot, sentAt, outcome }, for each connect of such a user under load
-    // With affinity, a boot names its `worker`, and a round has `games: { reads, keys, at }`. `reads` has a list of
+    // With affinity, a boot names its `worker` and a kill's `victim`, and a round has `games: { reads, keys, at }`. `reads` has a list of
     // { worker, game, lines } or { status } for each key. `keys` has { held, stored } for each boot. `line` is a play's index.
     plays: [], // { key, previousKey, line, boot, entrance, seat, sentAt, answeredAt, error, worker, game, position, appliedAt }
     seats: [], // { id, boot, key, previousKey, worker, game, from, to, reason, closedByClient }, for each connection of a player

@@ -30,17 +30,22 @@ export function tenuresOf({ boots, gameChanges, plays }) {
 /** A restored value that was withdrawn before any play has never made its worker a holder. */
 export const isUncommitted = ({ isRestored, lostAt, playedAt }) => isRestored && lostAt !== undefined && playedAt === undefined;
 
-/** From the end of a boot until its keys can be used again. */
+/** From the end of a boot until its keys can be used again. Only its goodbye, its host or its next boot proves that end. */
 function absenceOf(timeline, boot) {
-  const { worker, endingAt, endedAt = Infinity, unplugged } = boot;
-  if (unplugged || timeline.isShaken(endingAt, endedAt)) return timeline.takeoverOf('backend', boot);
-  const nextChild = timeline.boots.find((next) => next.worker === worker && next.startedAt > endingAt);
-  return { from: endingAt, to: (nextChild ? nextChild.readyAt ?? Infinity : endedAt) + timeline.orphan_ms };
+  const { worker, slot, host, killed, victim, endingAt, endedAt = Infinity, unplugged } = boot;
+  const hasWitness = timeline.serving(endingAt, endedAt).some((other) => other.host === host);
+  const nextBoot = timeline.boots.find((next) => next.slot === slot && next.startedAt > endingAt);
+  if (unplugged || timeline.isShaken(endingAt, endedAt) || (killed && !victim && !hasWitness)) {
+    const holdEnd = timeline.takeoverOf('backend', boot).to + (timeline.storesGames ? 0 : timeline.hold_ms);
+    const returnedAt = Math.max(nextBoot?.readyAt ?? Infinity, timeline.dueAt(endedAt));
+    return { from: endingAt, to: Math.min(holdEnd, returnedAt + timeline.orphan_ms) };
+  }
+  return { from: endingAt, to: (nextBoot?.worker === worker ? nextBoot.readyAt ?? Infinity : endedAt) + timeline.orphan_ms };
 }
 
 /** The excuses for a play or a connection that fails between two times. A socket that moves depends on its previous key too. */
 export function disturbances(timeline, tenures, { boot, key, previousKey }, from, to) {
-  const { boots, blocks, quorum, flight_ms, reunion_ms } = timeline;
+  const { boots, blocks, flight_ms, reunion_ms } = timeline;
   const front = timeline.boot(boot);
   const round = timeline.roundAt(from);
   const holders = [key, previousKey].flatMap((name) => tenures.get(name) ?? [])
@@ -51,6 +56,8 @@ export function disturbances(timeline, tenures, { boot, key, previousKey }, from
   const blocked = blocks.filter((block) => overlaps({ to: Infinity, ...block }, from, to));
   const isStalled = timeline.stalls(from, to).length > 0;
   const isCutOff = (tenure) => timeline.mayBeCutOff(front, tenure.boot, from - reunion_ms, to);
+  const isOutnumbered = ({ boot: { slot } }) => timeline.stalls(from, to).some((stall) => timeline
+    .logged('backend', /this side is outnumbered/, stall.from, stall.to).some((line) => timeline.boot(line.boot).slot === slot));
   const beginsNow = (time) => from - flight_ms < time && time < from + flight_ms;
   return {
     frontAway: !(front.readyAt < from) || front.endingAt < to || timeline.wasPaused(front, from, to) ||
@@ -58,7 +65,8 @@ export function disturbances(timeline, tenures, { boot, key, previousKey }, from
     holderEnded: absent.some(isHolder),
     holderBlocked: blocked.some(isHolder),
     holderCutOff: isStalled && holders.some(isCutOff),
-    undecided: !hasHolder && (isStalled || timeline.serving(from, to).length < quorum),
+    outnumbered: holders.some(isOutnumbered),
+    undecided: !hasHolder && isStalled,
     offerLost: !hasHolder && [...absent.map(({ endingAt }) => endingAt), ...blocked.map((block) => block.from)].some(beginsNow),
   };
 }

@@ -4,10 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { slowness } from '../../lib/wait.mjs';
 import { timeoutsAt } from '../checker/timeouts.mjs';
 import { Random } from './random.mjs';
-import { allBut, allSlots, firstSlots, majority, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';
+import { allBut, allSlots, firstSlots, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';
 
 const three = ['n0', 'n1', 'n2'];
 const { quorum_ms } = timeoutsAt(slowness);
+/** With this hold, the majority takes the keys of an absent host as soon as its lease has ended. */
+const shortHold = { hold_ms: 5000 * slowness };
+const takesOver = ({ history }) => history.storesGames || history.hold_ms <= shortHold.hold_ms;
 const othersOf = (trial, ...slots) => trial.living.map(({ slot }) => slot).filter((slot) => !slots.includes(slot));
 
 /** Runs a round, and demands that some application has noted this change of a game in it. */
@@ -45,24 +48,35 @@ const block = (trial, slot) => trial.block(slot, () => Promise.all([
   trial.takeNewKeys(othersOf(trial, slot)), trial.played([slot], 'timeouts', ({ error }) => error),
 ]));
 
-/** Each side that may take keys gets all shared keys, and watchers for them. A minority must refuse new keys. */
-function divide(trial, kind, side) {
+/**
+ * A side with most hosts takes new keys. If it may take over, it also gets all shared keys, and watchers for them. Half of the
+ * hosts refuse new keys, and fewer refuse all keys.
+ */
+async function divide(trial, kind, side) {
   const others = othersOf(trial, ...side);
+  const hostCountOf = (slots) => new Set(slots.map((slot) => trial.layout[slot])).size;
+  const hostCount = hostCountOf([...side, ...others]);
+  await trial.voting(hostCount);
   async function observe(slots) {
-    const isRefused = ({ key, error }) => error && !trial.workload.sharedKeys.includes(key);
-    const from = performance.now() + quorum_ms;
-    if (slots.length < trial.history.quorum) return trial.played(slots, 'refused new keys', isRefused, { from });
-    await Promise.all([trial.playSharedKeys(slots), trial.takeNewKeys(slots)]);
-    await trial.workload.watch(slots.map((slot) => trial.boot(slot)));
+    const { sharedKeys } = trial.workload;
+    const refuses = (areShared, options) => trial.played(slots, 'refused keys',
+      ({ key, error }) => error && error !== 'timeout' && sharedKeys.includes(key) === areShared, options);
+    if (2 * hostCountOf(slots) < hostCount) return refuses(true, { keyCount: sharedKeys.length });
+    if (2 * hostCountOf(slots) === hostCount) return refuses(false, { from: performance.now() + quorum_ms });
+    await trial.takeNewKeys(slots);
+    if (!takesOver(trial)) return undefined;
+    await trial.playSharedKeys(slots);
+    return trial.workload.watch(slots.map((slot) => trial.boot(slot)));
   }
   return trial.disturb(kind, side, others, () => Promise.all((kind === 'pause' ? [others] : [side, others]).map(observe)));
 }
 
-const conflict = (trial, kind, side) => roundWith(trial, 'lost', () => divide(trial, kind, side));
+const takeover = (trial, kind, side) => roundWith(trial, 'lost', () => divide(trial, kind, side));
 
 export const affinityPlans = {
   async mixed_faults(trial) {
-    await trial.begin(three, { quorum: 2 });
+    await trial.begin(three);
+    await trial.round(() => divide(trial, 'cut', ['n2']));
     await roundWith(trial, 'restored', async () => {
       await restartChild(trial, 'n1');
       await trial.together();
@@ -70,7 +84,6 @@ export const affinityPlans = {
     });
     await trial.round(() => block(trial, 'n0'));
     await trial.round(() => crash(trial, 'n1', 'application'));
-    await conflict(trial, 'cut', ['n2']);
   },
 
   async rolls(trial) {
@@ -88,7 +101,7 @@ export const affinityPlans = {
   },
 
   async workers_die(trial) {
-    await trial.begin(allSlots, { layout: sharedHosts });
+    await trial.begin(allSlots, { layout: sharedHosts, ...shortHold });
     await trial.round(() => crash(trial, 'n2', 'application'));
     await trial.round(() => crash(trial, 'n0'));
     await trial.round(() => replace(trial, ['n1', 'n4'], trial.unplug('n1')));
@@ -101,26 +114,29 @@ export const affinityPlans = {
     await roundWith(trial, 'restored', () => crash(trial, 'n1', 'application'));
     await trial.round(() => restartChild(trial, 'n2'));
     await roundWith(trial, 'restored', () => crash(trial, 'n0'));
+    await takeover(trial, 'cut', ['n2']);
   },
 
   async frozen_workers(trial) {
-    await trial.begin(firstSlots);
+    await trial.begin(firstSlots, shortHold);
     await trial.round(() => block(trial, 'n3'));
     await roundWith(trial, 'restored', () => trial.block('n3', () => trial.stop('n2')).then(() => trial.start('n2')));
-    await conflict(trial, 'pause', ['n0']);
+    await takeover(trial, 'pause', ['n0']);
   },
 
   async partitions(trial) {
     await trial.begin(firstSlots);
-    await conflict(trial, 'cut', ['n0', 'n2']);
-    await conflict(trial, 'reject', ['n2', 'n3']);
+    await trial.round(() => divide(trial, 'cut', ['n0', 'n2']));
+    await trial.round(() => divide(trial, 'reject', ['n2', 'n3']));
+    await trial.round(() => divide(trial, 'reject', ['n3']));
+    await trial.round(() => divide(trial, 'pause', ['n1']));
   },
 
-  async minorities(trial) {
-    await trial.begin(allSlots, { quorum: majority });
-    await conflict(trial, 'cut', ['n0', 'n4']);
-    await conflict(trial, 'reject', ['n3']);
-    await conflict(trial, 'reject', ['n1', 'n2']);
+  async takeovers(trial) {
+    await trial.begin(allSlots, shortHold);
+    await takeover(trial, 'cut', ['n0', 'n4']);
+    await takeover(trial, 'reject', ['n3']);
+    await takeover(trial, 'reject', ['n1', 'n2']);
   },
 };
 
@@ -143,7 +159,12 @@ function themesOf(trial, random) {
     ([first, second]) => trial.block(first, () => restart(second, trial.kill(second, random.pick(['application', undefined])))),
     ([first, second]) => Promise.all([wait(500).then(() => restartChild(trial, first)), restart(second, trial.stop(second))]),
     ([slot]) => trial.disturb('pause', [slot], allBut(slot), () => sleep(random.between(100, 15_000))),
-    ([slot]) => replace(trial, onHostsOf(trial.layout, slot), trial.unplug(slot)),
+    async ([slot]) => {
+      const slots = onHostsOf(trial.layout, slot);
+      await trial.voting(new Set(Object.values(trial.layout)).size);
+      await (takesOver(trial) ? replace(trial, slots, trial.unplug(slot))
+        : trial.unplug(slot).then(() => trial.takeNewKeys(othersOf(trial))).then(() => trial.start(...slots)));
+    },
     ([first, second]) => cut(['cut', 'reject'], first, async () => {
       await wait(12_000);
       await trial[random.pick(['stop', 'kill'])](second);
@@ -153,7 +174,7 @@ function themesOf(trial, random) {
 
 export async function runAffinitySeed(trial, seed, roundCount) {
   const random = new Random(`affinity ${seed}`);
-  await trial.begin(allSlots, { layout: seed % 2 === 0 ? sharedHosts : ownHosts, quorum: (seed - 1) % 4 < 2 ? majority : 0 });
+  await trial.begin(allSlots, { layout: seed % 2 === 0 ? sharedHosts : ownHosts, ...(seed - 1) % 4 < 2 && shortHold });
   for (let round = 0, order = []; round < roundCount; round++) {
     // Overlapping faults draw their choices in any order, so each round has choices of its own.
     const themes = themesOf(trial, new Random(`affinity ${seed}, round ${round}`));

@@ -1,7 +1,8 @@
 // A trial whose slots run games_app.cjs, a Node application with rules of affinity.
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { waitFor } from '../../lib/wait.mjs';
+import { poll } from '../../clients/lib/poll.mjs';
+import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { strandedPlayers, unsettledKeys, untoldLosers } from '../checker/affinity.mjs';
 import { AffinityWorkload } from './affinity_workload.mjs';
 import { request } from './http.mjs';
@@ -9,6 +10,8 @@ import { Trial } from './trial.mjs';
 
 /** Plans wait for this many new keys, to show that a slot goes on or refuses. */
 const newKeyCount = 3;
+/** A new host votes after this time. */
+const seasoning_ms = 30_000;
 
 export class AffinityTrial extends Trial {
   constructor(name, folder) {
@@ -54,6 +57,12 @@ export class AffinityTrial extends Trial {
     const keysAt = (slot) => new Set(this.history.plays
       .filter((play) => play.sentAt > from && play.boot === this.boot(slot).id && matches(play)).map(({ key }) => key));
     return waitFor(() => slots.every((slot) => keysAt(slot).size >= keyCount), `${description} at each of ${slots}`);
+  }
+
+  /** Waits until so many hosts vote. */
+  voting(hostCount) {
+    const hasAll = async () => (await this.living[0].backend.metrics())('cluster_voter_up') === hostCount;
+    return poll(hasAll, `${hostCount} voters`, { patience_ms: seasoning_ms + patience_ms, pause_ms: 300 });
   }
 
   takeNewKeys(slots) {

@@ -37,7 +37,6 @@ class Application extends Node {
       GOSSAMER_LOG_LEVEL: 'info', // The checker takes its evidence from the log.
       ...history.filtersByRoom && { GOSSAMER_CLUSTER_FILTER_BY_ROOM: 'true' },
       TMPDIR: path.join(folder, layout[boot.slot]),
-      ...history.hasAffinity && history.quorum > 0 && { GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
     mkdirSync(env.TMPDIR, { recursive: true });
     this.#env = env;
@@ -128,6 +127,7 @@ export class NodeBoot extends Boot {
 
   /** `victim` is child or application. Without it, both get the signal. */
   async endNodes(signal, victim) {
+    this.record.victim = victim;
     if (victim === 'child') await this.backend.killChild();
     else if (victim === 'application') await this.backend.process.end(signal, patience_ms);
     else await super.endNodes(signal);

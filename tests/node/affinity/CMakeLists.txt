@@ -2,7 +2,7 @@
 set(options ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> LABEL cluster PROCESSORS 2 COST 15)
 
 gossamer_suite(node_affinity_keys COMMAND ${node_test} keys.test.mjs ${options})
-foreach(name life rules requests connections moves clients tapped faults exceptions rolls drains bounds operators loads state)
+foreach(name life rules requests connections moves clients tapped faults exceptions rolls drains bounds operators loads state partitions)
   gossamer_suite(node_affinity_${name} COMMAND ${node_test} ${name}.test.mjs TIER extended ${options})
 endforeach()
 gossamer_threads(node_affinity_keys node_affinity_moves)

@@ -246,6 +246,12 @@ export function retire(worker, order) {
     { defaultDrainMs: endless_ms, spreadMs: 1000, ...order });
 }
 
+/** Stops workers with their children, which looks like a partition to the others. Returns the function that resumes them. */
+export function freeze({ stage }, ...workers) {
+  const resumers = workers.flatMap((worker) => [worker.child(), worker.pid]).map((pid) => stage.pause(pid));
+  return () => resumers.forEach((resume) => resume());
+}
+
 export const gameAt = (worker, key) => worker.run(({ games }, key) => games.get(key), key);
 
 /** The sum of `gossamer_affinity_NAME` over these workers. */

@@ -4,22 +4,17 @@ import { describe, it } from 'node:test';
 import { slowness, waitFor } from '../../lib/wait.mjs';
 import { each } from '../cluster/lib.mjs';
 import {
-  alone, claim, disconnected, keyAt, keysOf, layouts, metricBecomes, nameOf, newKey, recorded, startTrace, transports,
+  alone, claim, disconnected, freeze, keyAt, keysOf, layouts, metricBecomes, nameOf, newKey, recorded, startTrace, transports,
 } from './lib.mjs';
 
 const env = { GOSSAMER_CLUSTER_PROFILE: 'fast' };
-
-/** Stops workers with their children, which looks like a partition to the others. Returns the function that resumes them. */
-function freeze({ stage }, ...workers) {
-  const resumers = workers.flatMap((worker) => [worker.child(), worker.pid]).map((pid) => stage.pause(pid));
-  return () => resumers.forEach((resume) => resume());
-}
 
 describe('silence', { concurrency: 2 }, () => {
   for (const [place, layout] of layouts) {
     const settings = { ...layout, env };
 
-    it(`a silent holder is replaced, and later wins the conflict, ${place}`, alone(settings, async (arena, ...workers) => {
+    const allSides = { ...layout, env: { ...env, GOSSAMER_CLUSTER_ALL_SIDES_SERVE: 'true' } };
+    it(`without votes, a silent holder is replaced, and later wins, ${place}`, alone(allSides, async (arena, ...workers) => {
       const [front, elder, usurper] = workers;
       const [guest, bystander] = [await arena.guest(front, elder), await arena.guest(front, usurper)];
       const [{ key }, name] = [guest, await nameOf(elder)];
@@ -57,8 +52,8 @@ describe('silence', { concurrency: 2 }, () => {
       await arena.assertHolder(oldKey, sleeper);
     }));
 
-    const quorum = { ...layout, env: { ...env, GOSSAMER_CLUSTER_MEMBERS_MIN: 2 } };
-    if (layout.hasHosts) it(`a minority takes no key, ${place}`, alone(quorum, async (arena, loner, ...majority) => {
+    const quorum = { ...layout, env: { ...allSides.env, GOSSAMER_CLUSTER_MEMBERS_MIN: 2 } };
+    if (layout.hasHosts) it('without votes, a side below the minimum takes no key', alone(quorum, async (arena, loner, ...majority) => {
       const [own, foreign, fresh] = [await keyAt(loner), await keyAt(majority[0]), newKey()];
       const client = await arena.connect(loner, { query: { game: own } });
       const resume = freeze(arena, ...majority);

@@ -79,11 +79,13 @@ TEST_F(Metrics, ShowEachCountOfAffinity) {
   counts->rule_refusals = 6;
   counts->limit_refusals = 7;
   counts->unavailable_refusals = 8;
+  counts->abandoned = 9;
   server_.expect({{"gossamer_affinity_keys", 1},
                   {"gossamer_affinity_guests", 2},
                   {"gossamer_affinity_moves_total", 3},
                   {"gossamer_affinity_conflicts_total", 4},
                   {"gossamer_affinity_handovers_total", 5},
+                  {"gossamer_affinity_abandoned_keys_total", 9},
                   {R"(gossamer_affinity_refusals_total{reason="rule"})", 6},
                   {R"(gossamer_affinity_refusals_total{reason="limit"})", 7},
                   {R"(gossamer_affinity_refusals_total{reason="unavailable"})", 8}});

@@ -8,8 +8,8 @@ const { Condition } = require('./waits.cjs');
 
 /** @import { HeldKey } from './keys.cjs' */
 
-/** The child confirms its lease each second, and other workers take a silent worker's keys after 7 s at the earliest. */
-const confirmedMs = 5000;
+/** The child confirms its lease each second, and no other worker takes a silent worker's keys within this time. */
+const confirmedMs = 4000;
 /** The child has the same clock. A test's fake timers may replace the function later. */
 const monotonicNs = process.hrtime.bigint;
 
