@@ -373,7 +373,8 @@ void host_votes::found(std::set<std::string> voters) {
 void host_votes::lead(const survey& side, time_point now) {
   std::set<std::string> overdue;
   for (const auto& [name, since] : missing_since_) {
-    if (has_passed(since + settings_.hold_time, now)) overdue.insert(name);
+    // Another node of the side may have missed the host for a shorter time.
+    if (has_passed(since + settings_.hold_time, now) && !verdict_.may_return) overdue.insert(name);
   }
   auto& [promise, stamp, hosts] = list_;
   auto wanted = wanted_voters(hosts.voters, side.hosts, overdue);
@@ -435,6 +436,9 @@ bool host_votes::update(time_point now, std::uint64_t wall_microseconds) {
         state_serial_ = serial_;
         for (auto& [id, entry] : peers_) entry.is_due = true;
       }
+      const auto expects_return = [](const peer& entry) { return entry.last.state.may_return; };
+      verdict_.may_return =
+          state_.may_return || std::ranges::any_of(present_peers(), expects_return);
       lead(side, now);
       if (wake_ > now) send(now);
     }
@@ -442,10 +446,7 @@ bool host_votes::update(time_point now, std::uint64_t wall_microseconds) {
       verdict_ = {};
       continue;
     }
-    const auto expects_return = [](const peer& entry) { return entry.last.state.may_return; };
-    verdict_ = {/*has_votes=*/true, state_.side,
-                state_.may_return || std::ranges::any_of(present_peers(), expects_return),
-                list_.hosts};
+    verdict_ = {/*has_votes=*/true, state_.side, verdict_.may_return, list_.hosts};
   }
   if (!is_on_one_host_) {
     alert_until_ = beat_at_ + (lease_intervals - beat_intervals) * settings_.interval;
