@@ -23,5 +23,5 @@ gossamer_test(simulation_test simulation_test.cpp history_test.cpp ${simulation_
   LONG Of/Simulation.PassesEveryCheck/1)
 gossamer_unity(simulation_test)
 
-
 add_subdirectory(fast)
+add_subdirectory(votes)

@@ -7,11 +7,11 @@ endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O1")
 
 set(product_sources "")
-foreach(folder base membership directory cluster links_crypto recovery shards entities presence history affinity)
+foreach(folder base membership directory quorum cluster links_crypto recovery shards entities presence history affinity)
   gossamer_sources_of(files gossamer_${folder})
   list(APPEND product_sources ${files})
 endforeach()
-foreach(file final_messages gap_detector join_rule metadata_publisher node_core node_metadata partial_partition service_hub
+foreach(file final_messages gap_detector join_rule metadata_publisher node_core node_metadata node_votes partial_partition service_hub
     interest_confirmations removal_ledger service_hub_tunnels service_tunnel target_selector)
   list(APPEND product_sources ${PROJECT_SOURCE_DIR}/runtime/node/${file}.cpp)
 endforeach()
