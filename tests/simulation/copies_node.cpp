@@ -9,7 +9,8 @@ using entities::call_status;
 struct copies_node::owner_service final : cluster::service {
   explicit owner_service(copies_node& its_node) : of(its_node) {}
   void on_roster(const cluster::roster& now) override {
-    of.machine_.trace(fmt::format("has {} peers, quorum={}", now.peers.size(), now.has_quorum));
+    of.machine_.trace(roster_text(now));
+    if (!of.has_lease()) on_pause();
     of.owners_.set_roster(now, of.now());
   }
   void on_message(const node_id& from, bytes message) override {
@@ -19,6 +20,7 @@ struct copies_node::owner_service final : cluster::service {
   void on_lost(const node_id& who) override { of.owners_.lost(who, of.now()); }
   void on_pause() override { of.timers_held_until_ = of.now() + seconds(1); }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
   [[nodiscard]] bool is_listed() const override { return of.is_host(); }
 
   copies_node& of;
@@ -33,6 +35,7 @@ struct copies_node::record_service final : cluster::service {
   void on_lost(const node_id& who) override { of.use_records().lost(who); }
   void on_pause() override { of.use_records().on_pause(); }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
 
   copies_node& of;
 };
@@ -95,7 +98,7 @@ struct copies_node::entity final : entities::entity_state::driver {
     }
     const std::uint64_t wall = of.wall_microseconds();
     while (!state.timers.empty() && state.timers.next().due <= wall &&
-           of.now() >= of.timers_held_until_) {
+           of.now() >= of.timers_held_until_ && of.has_lease()) {
       const std::string timer = state.timers.next().name;
       state.timers.fire(wall);
       of.how_.fired(timer);

@@ -72,6 +72,7 @@ class copies_node final : public service_node,
   void restore(shard_index shard, std::vector<entities::record_value> all) override;
   void suspend(shard_index shard, bool is_blocked) override;
 
+  [[nodiscard]] bool has_lease() const { return owners_.owners().roster().votes.may_keep(); }
   entities::record_node& use_records();
   /// Runs `step` on the shard's lane, and then lets its entities proceed.
   void on_table(shard_index shard, std::function<void(shard_entities&)> step);
@@ -88,7 +89,7 @@ class copies_node final : public service_node,
 
   environment& machine_;
   const settings& how_;
-  entities::sharding owners_{*this, {}};
+  entities::sharding owners_{*this, {}, /*is_durable=*/true};
   entities::record_node records_;
   model_lanes to_lanes_{*this, 4};
   model_lanes from_lanes_{*this, 4};

@@ -1,5 +1,7 @@
 #include "tests/simulation/copies_scenario.hpp"
 
+#include "tests/simulation/entity_ledger.hpp"
+
 #include <fmt/format.h>
 
 namespace gossamer::simulation {
@@ -30,7 +32,8 @@ void copies_scenario::begin(world& w, const plan& p) {
   world_ = &w;
   random_ = seeded_random(p.seed ^ 0x636f7079U);
   faults_end_ = w.now() + p.faults_end;
-  how_ = {p.seed % 3 == 0 ? 3U : 2U, p.seed % 2 == 0, host_count_};
+  draw_votes(options_, p.seed, /*has_folders=*/p.seed % 5 != 0);
+  how_ = {p.seed % 3 == 0 ? 3U : 2U, p.seed % (options_.has_votes ? 8 : 2) == 0, host_count_};
   how_.wrong = [this](const std::string& what) {
     world_->trace("WRONG " + what);
     violated(*world_, what);
@@ -38,7 +41,7 @@ void copies_scenario::begin(world& w, const plan& p) {
   how_.fired = [this](const std::string& timer) {
     if (cancelled_.contains(timer)) how_.wrong("the cancelled timer " + timer + " fires");
   };
-  options_.nodes_per_host = 2;
+  options_.nodes_per_host = options_.has_votes && p.seed % 2 == 1 ? 1 : 2;
   options_.members_min = how_.needs_quorum ? 4 : 1;
   for (std::size_t i = 0; i < w.size(); ++i)
     options_.membership.seeds.push_back(world::address_of(i));
@@ -87,20 +90,47 @@ void copies_scenario::recover() {
   is_faulty_ = false;
 }
 
+// The partitions end before the hold does.
+void copies_scenario::shift_partition(std::size_t count) {
+  if (count == 0 || world_->now() > faults_end_) return recover();
+  const std::uint64_t pattern = random_.next();
+  std::vector<std::size_t> sides(copies_machine_count);
+  for (std::size_t i = 0; i < sides.size(); ++i)
+    sides[i] = pattern >> (i / options_.nodes_per_host) & 1U;
+  world_->trace(fmt::format("the sides are {}", fmt::join(sides, "")));
+  world_->net().set_groups(sides);
+  after(milliseconds(18'000 - random_.below(1 + random_.below(18'000))),
+        [this, count] { shift_partition(count - 1); });
+}
+
 void copies_scenario::begin_fault() {
-  const auto kind = static_cast<host_fault>(random_.below(how_.needs_quorum ? 6 : 5));
+  const bool has_votes = options_.has_votes;
+  ++fault_count_;
+  if (has_votes && random_.below(3) == 0) return shift_partition(3);
+  auto kind = static_cast<host_fault>(random_.below(has_votes || how_.needs_quorum ? 6 : 5));
   const std::size_t one = random_.below(copies_machine_count);
+  const std::size_t host = one / options_.nodes_per_host;
+  const std::size_t sibling = one ^ (options_.nodes_per_host - 1);
   const std::size_t other =
       (one + 1 + random_.below(copies_machine_count - 1)) % copies_machine_count;
-  const milliseconds lasts(random_.below(kind <= host_fault::stops ? 6'000 : 25'000));
+  const bool is_short = kind == host_fault::stops || (kind == host_fault::death && !has_votes);
+  const milliseconds lasts(random_.below(is_short ? 6'000 : 25'000));
   std::vector<std::size_t> sides(copies_machine_count);
   sides[one] = 1;
-  ++fault_count_;
+  if (has_votes) sides[sibling] = 1;  // The votes trust that a host is never split.
+  const quorum::voter_list& list = static_cast<copies_node*>(world_->process(one))->votes().list;
+  const quorum::share rest =
+      list.share_of([host](const std::string& name) { return name != std::to_string(host); });
+  // They also trust that a sole voter does not restart in a partition.
+  if (has_votes && kind == host_fault::lone_start && rest == quorum::share::minority)
+    kind = host_fault::partition;
+  if (rest == quorum::share::majority && kind != host_fault::stops)
+    outage_ = {host, world_->now() + takeover_time_max, world_->now() + lasts - seconds(1)};
   world_->trace(fmt::format("fault {} of n{} and n{}", static_cast<int>(kind), one, other));
   switch (kind) {
     case host_fault::death:
       world_->crash(one);
-      world_->crash(one ^ 1U);
+      world_->crash(sibling);
       break;
     case host_fault::stops:
       for (std::size_t i = 0; i < world_->size(); ++i) {
@@ -110,14 +140,14 @@ void copies_scenario::begin_fault() {
       break;
     case host_fault::broken_link: world_->net().block_links(one, other, true); break;
     case host_fault::lone_start:
-      lone_ = one;
+      if (!has_votes) lone_ = one;
       world_->crash(one);
       world_->net().set_groups(sides);
       world_->boot(one);
       break;
     case host_fault::pause: world_->pause(one, lasts); break;
     case host_fault::partition:
-      sides[random_.below(2) == 0 ? one ^ 1U : other] = 1;
+      if (!has_votes) sides[random_.below(2) == 0 ? sibling : other] = 1;
       world_->net().set_groups(sides);
   }
   after(lasts, [this] { recover(); });
@@ -144,11 +174,15 @@ void copies_scenario::work() {
 void copies_scenario::call(std::size_t machine, const std::string& key,
                            const std::string& request) {
   key_record& of = keys_[key];
-  const auto done = [this, &of, key, request, due = of.answered.size()](
+  const bool is_due = machine / options_.nodes_per_host != outage_.host &&
+                      world_->now() > outage_.served_at && world_->now() < outage_.until;
+  const auto done = [this, &of, key, request, is_due, due = of.answered.size()](
                         entities::call_status status, std::string_view value) {
     world_->trace(fmt::format("key {} (shard {}): {} ends with {}", key, shards::shard_of(key),
                               request, static_cast<int>(status)));
-    if (status == entities::call_status::unavailable) of.refused.push_back(request);
+    if (is_refusal(status)) of.refused.push_back(request);
+    if (is_due && status != entities::call_status::done)
+      how_.wrong(fmt::format("key {} is not served 15 s after a fault", key));
     if (status != entities::call_status::done) return;
     for (const std::string& mark : std::span(of.answered).first(due)) {
       if (count_marks(value, mark) != 1)

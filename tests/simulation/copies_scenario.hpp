@@ -1,8 +1,10 @@
-// Entities with copies and timers on three hosts with two nodes each, through one fault at a time.
+// Entities with copies and timers on six nodes of three or six hosts, through one fault at a time.
+// With votes, a fault may also be three partitions in a row, with any sides.
 //
 // Each answer has the marks of all calls that were answered before its call began, and none of a
 // refused call. No mark is there twice. A timer fires or is cancelled, and never runs after that.
-// Half of the seeds have a quorum, and partitions too.
+// With votes, a majority answers each call from 15 s after a fault on. Without them, only the seeds
+// with a quorum have partitions.
 #pragma once
 
 #include "tests/simulation/copies_node.hpp"
@@ -36,9 +38,17 @@ class copies_scenario final : public scenario {
     std::optional<std::string> value;  // of the last answer
   };
 
+  /// The other hosts must answer all calls between these times.
+  struct outage {
+    std::size_t host = 0;
+    time_point served_at;
+    time_point until;
+  };
+
   void after(duration pause, std::function<void()> what);
   [[nodiscard]] bool is_whole() const;
   void begin_fault();
+  void shift_partition(std::size_t count);
   void recover();
   void work();
   void call(std::size_t machine, const std::string& key, const std::string& request);
@@ -51,6 +61,7 @@ class copies_scenario final : public scenario {
   std::map<std::string, key_record> keys_;
   std::set<std::string> cancelled_;
   std::optional<std::size_t> lone_;  // This machine gets no call.
+  outage outage_;
   std::size_t call_count_ = 0;
   std::size_t fault_count_ = 0;
   time_point faults_end_;

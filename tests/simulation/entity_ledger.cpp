@@ -17,7 +17,7 @@ void entity_ledger::split(const std::string& why) {
 }
 
 std::uint64_t entity_ledger::called(std::uint64_t boot, const std::string& key, bool only_reads) {
-  calls_.push_back({boot, key, only_reads});
+  calls_.push_back({boot, key, only_reads, is_service_due_});
   return calls_.size() - 1;
 }
 
@@ -40,15 +40,14 @@ void entity_ledger::finished(std::uint64_t number, call_status status) {
   if (status == call_status::done) {
     ++counted.done;
     if (!one.is_applied) wrong_(fmt::format("call {} is done but not applied", number));
-  } else if (!may_fail_ || status == call_status::wrong_term) {
+  } else if (!may_fail_ || one.is_due || status == call_status::wrong_term) {
     wrong_(fmt::format("call {} ends with status {}", number, static_cast<int>(status)));
   }
 }
 
 void entity_ledger::check_refusal(std::uint64_t number) const {
   const call& one = calls_[number];
-  if (one.is_applied &&
-      (one.status == call_status::unavailable || one.status == call_status::overloaded)) {
+  if (one.is_applied && one.status && is_refusal(*one.status)) {
     wrong_(fmt::format("call {} is refused and applied", number));
   }
 }
@@ -57,10 +56,11 @@ void entity_ledger::serves(shards::shard_index shard, std::size_t machine, std::
   auto& servers = servers_[shard];
   servers.erase(machine);
   if (term == 0) return;
-  if (!is_split_ && !servers.empty()) {
+  const bool is_sole = has_votes_ || !is_split_;
+  if (is_sole && !servers.empty()) {
     wrong_(fmt::format("n{} and n{} serve shard {}", *servers.begin(), machine, shard));
   }
-  if (!is_split_ && has_true_clocks_ && term <= terms_[shard]) {
+  if (is_sole && has_true_clocks_ && term <= terms_[shard]) {
     wrong_(fmt::format("n{} serves shard {} in a term that does not rise", machine, shard));
   }
   servers.insert(machine);
@@ -69,7 +69,7 @@ void entity_ledger::serves(shards::shard_index shard, std::size_t machine, std::
 
 void entity_ledger::place(std::span<const std::uint64_t> unsaved, fate now) {
   for (const std::uint64_t number : unsaved) calls_.at(number).is = now;
-  if (now == fate::given_way && !unsaved.empty() && !is_split_)
+  if (now == fate::given_way && !unsaved.empty() && !is_split_ && !has_votes_)
     wrong_(fmt::format("call {} gives way without a split", unsaved.front()));
 }
 
@@ -86,12 +86,14 @@ void entity_ledger::audit_calm(const std::multiset<std::uint64_t>& kept) {
   }
   for (std::size_t number = 1; number < calls_.size(); ++number) {
     const call& one = calls_[number];
-    const bool may_be_lost =
-        one.is == fate::moving ? is_split_ || number < kept_from_ : one.is != fate::on_a_node;
+    const bool may_be_lost = one.is == fate::ended_with_node ||
+                             (one.is != fate::on_a_node && is_split_) ||
+                             (one.is == fate::moving && number < kept_from_);
     const bool must_be_kept = !may_be_lost && !one.only_reads && one.status == call_status::done;
     counted.kept += must_be_kept ? 1 : 0;
     if (const auto count = kept.count(number); count > 1 || (must_be_kept && count == 0)) {
-      wrong_(fmt::format("call {} is {} times in the final state", number, count));
+      wrong_(fmt::format("call {} of shard {} is {} times in the final state, with fate {}", number,
+                         shards::shard_of(one.key), count, static_cast<int>(one.is)));
     }
   }
 }

@@ -20,6 +20,13 @@
 
 namespace gossamer::simulation {
 
+/// True for the statuses that promise that a call was not applied.
+[[nodiscard]] inline bool is_refusal(entities::call_status status) {
+  using enum entities::call_status;
+  return status == unavailable || status == overloaded || status == no_majority ||
+         status == owner_absent;
+}
+
 class entity_ledger {
  public:
   using state = std::vector<std::uint64_t>;
@@ -43,7 +50,11 @@ class entity_ledger {
   void distrust_clocks() { has_true_clocks_ = false; }
   /// Entities that are on their way between two nodes may never arrive.
   void lose_state(const std::string& why);
-  /// Nodes work without knowing of each other, so a shard may have two servers from now on.
+  /// A shard never has two servers, whatever `split` says.
+  void expect_votes() { has_votes_ = true; }
+  /// The calls that begin while this is true must succeed.
+  void set_service_due(bool is_due) { is_service_due_ = is_due; }
+  /// Nodes work without knowing of each other, so a shard may have two states from now on.
   void split(const std::string& why);
 
   [[nodiscard]] std::uint64_t called(std::uint64_t boot, const std::string& key, bool only_reads);
@@ -69,6 +80,7 @@ class entity_ledger {
     std::uint64_t boot = 0;
     std::string key;
     bool only_reads = false;
+    bool is_due = false;
     bool is_applied = false;
     bool precedes_split = false;
     fate is = fate::on_a_node;
@@ -81,6 +93,8 @@ class entity_ledger {
   bool may_fail_ = true;
   bool has_true_clocks_ = true;
   bool is_split_ = false;
+  bool has_votes_ = false;
+  bool is_service_due_ = false;
   std::vector<call> calls_{1};
   std::size_t kept_from_ = 1;
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> last_applied_;

@@ -3,6 +3,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/field_codec.hpp"
 #include "runtime/entities/moved_entities.hpp"
+#include "tests/simulation/service_node.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -33,7 +34,7 @@ entity_load::entity_load(wired_node& owner, environment& env, gossamer::node::se
       calls_(calls),
       store_(store),
       machine_(owner.boot().machine),
-      core_(*this, limits) {}
+      core_(*this, limits, /*is_durable=*/store != nullptr) {}
 
 entity_load::~entity_load() {
   if (!is_closed_) end_service();
@@ -120,6 +121,7 @@ void entity_load::report_terms() {
 
 void entity_load::on_roster(const cluster::roster& now) {
   roster_ = now;
+  env_.trace(roster_text(now));
   core_.set_roster(now, node_.now());
   report_terms();
 }

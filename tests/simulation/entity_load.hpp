@@ -54,6 +54,7 @@ class entity_load final : public cluster::service, private entities::sharding::d
   [[nodiscard]] bool takes_calls() const { return !is_closed_ && !core_.owners().has_left(); }
   [[nodiscard]] bool has_left() const { return core_.has_left(); }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool follows_votes() const override { return true; }
   [[nodiscard]] bool is_listed() const override { return is_host; }
   [[nodiscard]] bool is_idle() const { return open_count_ == 0 && wake() == time_point::max(); }
   /// True if it serves a shard or has entities.

@@ -35,6 +35,27 @@ plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes
   return (seed % 5 < 2 ? draw_roll : draw_churn)(seed, machines, minutes);
 }
 
+plan draw_entity_plan(std::uint64_t seed, std::size_t machines, double minutes) {
+  constexpr std::array kinds{fault_kind::isolation, fault_kind::rejection, fault_kind::pause,
+                             fault_kind::crash};
+  plan drawn = draw_handover_plan(seed, machines, minutes);
+  if (seed % 10 != 6) return drawn;
+  const fault outage{kinds[seed / 20 % kinds.size()],
+                     milliseconds(8000 + seed * 397 % 3000),
+                     seconds(20),
+                     seed / 10 % drawn.machines,
+                     0,
+                     0,
+                     {},
+                     0,
+                     /*pattern=*/1};
+  return {.seed = seed,
+          .machines = drawn.machines,
+          .faults_end = outage.begins + outage.lasts,
+          .script = fault_script::single_partition,
+          .faults = {outage}};
+}
+
 handover_scenario::handover_scenario(bool has_callers)
     : has_callers_(has_callers),
       clients_([this](const std::string& what) { wrong(what); }),
@@ -48,9 +69,14 @@ void handover_scenario::begin(world& w, const plan& p) {
   if (p.seed % 3 == 0) use_rounds(options_.wired.link);
   options_.wired.membership.seeds = draw_seeds(random_, p.machines);
   if (random_.below(2) == 0) options_.wired.membership.greeting = milliseconds(500);
+  draw_votes(options_.wired, p.seed, /*has_folders=*/!is_rolling_ || p.seed % 3 != 0);
+  if (has_votes()) calls_.expect_votes();
+  faults_end_ = p.faults_end;
   if (is_rolling_) {
     clients_.expect_no_loss();
     calls_.expect_no_loss();
+  } else if (p.script == fault_script::single_partition) {
+    if (has_votes() && !p.faults.empty()) outage_ = p.faults.front();
   } else {
     if (random_.below(2) == 0) options_.calls = {.calls_max = 8, .timeout = milliseconds(500)};
     if (random_.below(2) == 0) options_.wired.link.unreachable_after = seconds(6);
@@ -136,8 +162,13 @@ void handover_scenario::broadcast(const std::string& room, duration within) {
 }
 
 void handover_scenario::call(const std::string& key, std::size_t count) {
-  act_soon({}, [key, count](handover_node& n) {
+  act_soon({}, [this, key, count](handover_node& n) {
+    const duration elapsed = world_->elapsed();
+    calls_.set_service_due(outage_ && n.boot().machine != outage_->machine &&
+                           elapsed > outage_->begins + takeover_time_max &&
+                           elapsed < faults_end_ - seconds(1));
     for (std::size_t i = 0; i < count && n.entities().takes_calls(); ++i) n.entities().call(key);
+    calls_.set_service_due(false);
   });
 }
 
@@ -167,6 +198,8 @@ void handover_scenario::come_back(const session_id& pid) {
 void handover_scenario::sample(world& w) {
   for (std::size_t i = 0; i < w.size(); ++i) {
     act(i, [](handover_node& n) { n.sessions().expire(); });
+    // The hosts that stay down could be the majority.
+    if (has_votes() && w.elapsed() > faults_end_) w.boot(i);
   }
 }
 
@@ -180,8 +213,9 @@ void handover_scenario::heard_member(const handover_node& who, const membership:
   if (n.kind == kind::up || n.subject.leaving) changed_at_ = world_->now();
   if (n.kind == kind::renewed) {
     world_->persist_epoch(machine, n.subject.epoch);
-    calls_.split("a node has a new id");
+    if (!has_votes()) calls_.split("a node has a new id");
   }
+  if (has_votes()) return;
   if (n.kind != kind::down && n.kind != kind::left && n.kind != kind::replaced) return;
   if (n.kind != kind::down) known_ends_.emplace(who.self(), n.subject.id);
   for (const handover_node* other : all()) {
@@ -199,15 +233,22 @@ void handover_scenario::heard_link(const handover_node& who, const cluster::link
   if (is_lost && !is_rolling_) calls_.lose_state("messages are lost");
 }
 
-/// A node cannot ask for the shards of one that membership has not shown it.
+/// Without votes, a node cannot ask for the shards of one that membership has not shown it.
 void handover_scenario::serves(const handover_node& who) {
   const cluster::roster& asked = who.entities().roster();
   for (const handover_node* other : all()) {
     const bool is_apart = other != &who && asked.find(other->self()) == nullptr;
-    if (is_apart && other->is_open() && other->entities().has_shards()) {
-      calls_.split(
-          fmt::format("n{} serves without n{}", who.boot().machine, other->boot().machine));
-    }
+    if (!is_apart || !other->is_open() || !other->entities().has_shards()) continue;
+    const std::size_t machine = other->boot().machine;
+    // A node that stands still serves nothing after its lease, but could not save before.
+    const bool has_overslept = world_->now() >= other->core().votes().kept_until();
+    for (std::size_t i = 0; has_overslept && i < shards::shard_count; ++i)
+      calls_.serves(static_cast<shards::shard_index>(i), machine, 0);
+    const bool may_lose = options_.store != nullptr ? has_overslept && !store_.saves_before_answer
+                                                    : std::min(world_->elapsed(), faults_end_) >=
+                                                          options_.wired.link.hold_time;
+    if (!has_votes() || may_lose)
+      calls_.split(fmt::format("n{} serves without n{}", who.boot().machine, machine));
   }
 }
 
@@ -238,7 +279,7 @@ void handover_scenario::ends(const handover_node& who) {
 /// that if they have never met it, and still expect it back during its hold.
 bool handover_scenario::may_be_stale(const std::string& key) const {
   const auto row = store_.rows.find(key);
-  if (row == store_.rows.end() || is_rolling_) return false;
+  if (row == store_.rows.end() || is_rolling_ || has_votes()) return false;
   const node_id& last = row->second.fenced_by;
   const auto nodes = all();
   const auto knows_end = [&](const auto* who) { return known_ends_.contains({who->self(), last}); };

@@ -7,13 +7,17 @@
 //   the node of its session reports a gap;
 // - no call is applied twice, none that was refused is applied, and the calls of one node to one
 //   entity are applied in order;
-// - no two nodes serve one shard, and its terms rise, until a running node is taken for dead or
-//   serves without knowing of another. Terms need not rise in plans that set clocks.
+// - no two nodes serve one shard, and its terms rise, except in plans that set clocks;
+// - 15 s after one node has failed, the others serve all entities from the store.
 // At the end: no fetch, transfer, call or claim is open. Each client has all events since it
 // connected of each origin that has not died. Exactly one node serves each shard, and no entity is
 // older than its store. A call that is done is in the final state, unless it was in no store and
 // its node ended, its move was cut off, or its copy gave way after a split. A copy from before the
 // split never gives way, nor does a changed one to one that was only read.
+//
+// With votes, a *split* needs a partition as long as the hold, or a node that stands still with
+// unsaved changes for a whole lease. Without votes, it begins when a running node is taken for dead
+// or serves without knowing of another, and a shard may then have two servers.
 //
 // In a rolling plan none of these exceptions may occur: each client recovers, and each call is
 // done. The only allowed gap is that of a join which a stalled link has delayed by about a second.
@@ -26,6 +30,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -34,6 +39,9 @@ namespace gossamer::simulation {
 
 /// Of five seeds, two have `draw_roll`, two `draw_churn`, and one `draw_plan`. 0 machines: 3 to 6.
 [[nodiscard]] plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes);
+
+/// As `draw_handover_plan`, but in one seed of ten a single node fails for 20 s.
+[[nodiscard]] plan draw_entity_plan(std::uint64_t seed, std::size_t machines, double minutes);
 
 class handover_scenario final : public scenario {
  public:
@@ -58,6 +66,7 @@ class handover_scenario final : public scenario {
  private:
   using action = std::function<void(handover_node&)>;
 
+  [[nodiscard]] bool has_votes() const { return options_.wired.has_votes; }
   [[nodiscard]] handover_node* running(std::size_t machine) const;
   [[nodiscard]] std::vector<handover_node*> all() const;
   void act(std::size_t machine, const action& what);
@@ -83,6 +92,8 @@ class handover_scenario final : public scenario {
   world* world_ = nullptr;
   seeded_random random_{0};
   handover_options options_;
+  std::optional<fault> outage_;
+  duration faults_end_{};
   time_point load_until_;
   time_point changed_at_;
   bool is_rolling_ = false;

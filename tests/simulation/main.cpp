@@ -56,6 +56,7 @@ scenario_factory factory_of(const options& o) {
 
 plan plan_of(const options& o, std::uint64_t seed) {
   if (o.of == "membership") return draw_plan(seed, o.nodes, o.minutes);
+  if (o.of == "handover") return draw_entity_plan(seed, o.nodes, o.minutes);
   if (o.of == "singleton") return draw_singleton_plan(seed, o.nodes, o.minutes);
   if (o.of == "copies") return draw_copies_plan(seed, o.minutes);
   if (o.of == "history") return draw_history_plan(seed, o.nodes, o.minutes);

@@ -3,7 +3,12 @@
 
 #include "tests/simulation/wired_node.hpp"
 
+#include <fmt/ranges.h>
+
 namespace gossamer::simulation {
+
+/// What has a copy or a store serves again within this time after its node has failed.
+inline constexpr seconds takeover_time_max{15};
 
 class service_node : public wired_node {
  protected:
@@ -19,6 +24,15 @@ class service_node : public wired_node {
   void on_peer(const directory::notice&) override {}
   void on_tick() override {}
 };
+
+/// Describes a roster for the transcript.
+[[nodiscard]] inline std::string roster_text(const cluster::roster& members) {
+  const quorum::verdict& votes = members.votes;
+  return fmt::format("has {} peers, quorum={} side={} may_return={} voters={}>{}",
+                     members.peers.size(), members.has_quorum, static_cast<int>(votes.side),
+                     votes.may_return, fmt::join(votes.list.voters, ""),
+                     fmt::join(votes.list.next, ""));
+}
 
 /// All nodes of a run have the same seeds, whether these run or not: two machines, or all.
 [[nodiscard]] inline std::vector<address> draw_seeds(random_source& random, std::size_t machines) {

@@ -15,6 +15,7 @@ struct singleton_node::service final : cluster::service {
   explicit service(singleton_node& node) : owner(node) {}
   void on_roster(const cluster::roster& members) override {
     owner.has_news_ = true;
+    owner.machine_.trace(roster_text(members));
     owner.election_.set_roster(members);
   }
   void on_message(const node_id& sender, bytes message) override {
@@ -28,6 +29,8 @@ struct singleton_node::service final : cluster::service {
     owner.has_news_ = true;
     owner.election_.lost(peer_id);
   }
+  [[nodiscard]] bool follows_votes() const override { return true; }
+  [[nodiscard]] bool needs_votes() const override { return owner.offers_; }
   singleton_node& owner;
 };
 

@@ -24,7 +24,9 @@ void singleton_scenario::begin(world& w, const plan& p) {
   faults_end_ = w.now() + p.faults_end;
   options_.membership.seeds = draw_seeds(random_, p.machines);
   if (p.seed % 3 == 0) use_rounds(options_.link);
-  if (!is_rolling_ && !has_deaths_ && p.seed % 2 == 0) options_.members_min = p.machines / 2 + 1;
+  draw_votes(options_, p.seed, /*has_folders=*/!(is_rolling_ || has_deaths_) || p.seed % 3 != 0);
+  if (!options_.has_votes && !is_rolling_ && !has_deaths_ && p.seed % 2 == 0)
+    options_.members_min = p.machines / 2 + 1;
   w.at(w.now() + seconds(3), [this] { work(); });
   if (has_deaths_) w.at(w.now() + seconds(10), [this] { kill_holder(); });
 }
@@ -67,34 +69,41 @@ void singleton_scenario::work() {
 }
 
 // A host that loses power answers nothing, whereas the host of a killed process refuses
-// connections.
+// connections. With votes, the host may also be cut off and run on.
 void singleton_scenario::kill_holder() {
-  if (world_->now() + restart_time_max > faults_end_) return;
+  if (world_->now() + takeover_time_max > faults_end_) return;
   for (const singleton_node* const host : all()) {
     if (!host->fence()) continue;
     const std::size_t machine = host->boot().machine;
     std::vector<std::size_t> sides(world_->size());
     sides[machine] = random_.below(2);
     world_->net().set_groups(sides);
-    world_->crash(machine);
+    const bool runs_on = options_.has_votes && sides[machine] == 1 && random_.below(2) == 0;
+    if (!runs_on) world_->crash(machine);
     died_at_ = world_->now();
-    world_->at(world_->now() + milliseconds(random_.below(16'000)), [this, machine] {
-      world_->net().heal();
-      world_->boot(machine);
-    });
+    world_->at(world_->now() + milliseconds(runs_on ? 16'000 : random_.below(16'000)),
+               [this, machine] {
+                 world_->net().heal();
+                 world_->boot(machine);
+               });
   }
   world_->at(world_->now() + seconds(20), [this] { kill_holder(); });
 }
 
 void singleton_scenario::on_start(const singleton_node& host) {
   died_at_.reset();
-  if (!is_rolling_ && !has_deaths_) return;
+  const bool is_unbroken = is_rolling_ || has_deaths_;
+  if (!is_unbroken && !options_.has_votes) return;
   for (const singleton_node* const other : all()) {
-    if (other != &host && other->fence())
+    // A process that stands still can end its instance only when it goes on.
+    const bool has_overslept = world_->is_paused(other->boot().machine) &&
+                               world_->now() >= other->core().votes().kept_until();
+    if (other != &host && other->fence() && !has_overslept)
       wrong(fmt::format("n{} starts an instance beside that of n{}", host.boot().machine,
                         other->boot().machine));
   }
-  if (std::exchange(last_fence_, *host.fence()) >= *host.fence()) wrong("a fence does not grow");
+  if (std::exchange(last_fence_, *host.fence()) >= *host.fence() && is_unbroken)
+    wrong("a fence does not grow");
 }
 
 void singleton_scenario::on_arrival(std::uint64_t number, bool is_handled) {
@@ -108,7 +117,10 @@ void singleton_scenario::on_arrival(std::uint64_t number, bool is_handled) {
 void singleton_scenario::sample(world& w) {
   for (const singleton_node* const process : all())
     w.persist_epoch(process->boot().machine, process->swim().self().epoch);
-  if (died_at_ && w.now() > *died_at_ + restart_time_max)
+  // The hosts that stay down could be the majority.
+  for (std::size_t i = 0; options_.has_votes && w.now() > faults_end_ && i < w.size(); ++i)
+    w.boot(i);
+  if (died_at_ && w.now() > *died_at_ + takeover_time_max)
     wrong("no instance runs 15 s after a death");
 }
 

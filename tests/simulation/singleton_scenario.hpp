@@ -1,9 +1,9 @@
 // A singleton that some nodes offer and all nodes call.
 //
-// At any time: no call is handled twice. Unless the plan has separated or paused nodes, two
-// instances never overlap, fences grow, and each node's calls are handled in order. In a plan of
-// deaths, an instance runs again within `restart_time_max`. In a rolling plan, each call is
-// handled. At the end: exactly one instance runs, and all nodes call it.
+// At any time: no call is handled twice, and with votes two instances never run. Unless the plan
+// has separated or paused nodes, that also holds without votes, fences grow, and each node's calls
+// are handled in order. In a plan of deaths, an instance runs again within 15 s. In a rolling plan,
+// each call is handled. At the end: exactly one instance runs, and all nodes call it.
 #pragma once
 
 #include "tests/simulation/scenario.hpp"
@@ -19,8 +19,6 @@ namespace gossamer::simulation {
 
 class singleton_scenario final : public scenario {
  public:
-  static constexpr seconds restart_time_max{15};
-
   [[nodiscard]] std::unique_ptr<node> make(environment& env, const boot_info& boot) override;
   void begin(world& w, const plan& p) override;
   void introduce(world&) override {}

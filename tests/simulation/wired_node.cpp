@@ -43,8 +43,11 @@ gossamer::node::core_settings core_settings_of(const environment& env, const boo
                                                const wired_options& options) {
   gossamer::node::core_settings s{settings_of(env, boot, options.membership), options.timing, {}};
   s.messages.link = options.link;
-  s.membership.metadata +=
-      gossamer::node::domain_metadata("", std::to_string(boot.machine / options.nodes_per_host));
+  const std::size_t host = boot.machine / options.nodes_per_host;
+  s.membership.metadata += gossamer::node::domain_metadata("", std::to_string(host));
+  if (options.has_votes) s.votes.host = std::to_string(host);
+  s.votes.has_folder = options.has_votes && options.folders != nullptr;
+  if (s.votes.has_folder) s.votes.saved = (*options.folders)[host];
   s.members_min = options.members_min;
   return s;
 }
@@ -185,6 +188,11 @@ void wired_node::close_link(const member_record& to, error_code why) {
   if (why && why != cluster::errc::out_of_order) on_unreadable(why);
   if (connected_.contains(to.endpoint) && closing_.insert(to.endpoint).second)
     env_.close_link(to.endpoint);
+}
+
+void wired_node::save(const quorum::saved_votes& content) {
+  (*options_.folders)[boot_.machine / options_.nodes_per_host] = content.list;
+  core_.votes().saved();
 }
 
 void wired_node::on_directory(const directory::actions& done) {

@@ -37,6 +37,9 @@ struct wired_options {
   /// So many consecutive machines share a host.
   std::size_t nodes_per_host = 1;
   std::size_t members_min = 1;
+  bool has_votes = false;
+  /// The list of voters that each host has saved, or null without folders. All nodes share it.
+  std::shared_ptr<std::map<std::size_t, quorum::host_list>> folders{};
   /// The boots that have refused a connection. All nodes of a run share this set.
   std::shared_ptr<std::set<node_id>> refusers = std::make_shared<std::set<node_id>>();
 };
@@ -46,6 +49,12 @@ inline void use_rounds(cluster::link_settings& link) {
   link.paced_peers_min = 1;
   link.round_time_max *= link.storm_factor;
   link.round_time_per_peer = link.round_time_max;
+}
+
+/// Five seeds of seven have the default, the votes of hosts. In the others all sides serve.
+inline void draw_votes(wired_options& options, std::uint64_t seed, bool has_folders) {
+  options.has_votes = seed % 7 < 5;
+  if (has_folders) options.folders = std::make_shared<std::map<std::size_t, quorum::host_list>>();
 }
 
 class wired_node : public node,
@@ -70,6 +79,7 @@ class wired_node : public node,
   [[nodiscard]] const cluster::exchange& exchange() const { return core_.exchange(); }
   [[nodiscard]] const boot_info& boot() const { return boot_; }
   [[nodiscard]] node_id self() const { return core_.self().id; }
+  [[nodiscard]] const quorum::verdict& votes() const { return core_.votes().result(); }
   [[nodiscard]] bool lives(const node_id& id) const;
   [[nodiscard]] std::vector<node_id> peers() const;
 
@@ -112,6 +122,7 @@ class wired_node : public node,
   void transmit(const membership::actions& todo) final;
   void transmit(const membership::member_record& to, const cluster::batch_parts& batch) final;
   void close_link(const membership::member_record& to, error_code why) final;
+  void save(const quorum::saved_votes& content) final;
   void on_lost(const node_id&) final {}  // Only the services have streams here.
   void on_directory(const directory::actions& done) final;
 

@@ -20,6 +20,7 @@ plant_into(cluster ack_gatherer.cpp exchange.cpp incoming_link.cpp outgoing_link
   request_tracker.cpp)
 plant_into(recovery cursor_table.cpp session_handover.cpp)
 plant_into(entities entity_calls.cpp moved_entities.cpp shard_ownership.cpp)
+plant_into(shards shard_replication.cpp singleton_election.cpp)
 plant_into(history memory/log_server.cpp memory/reader_table.cpp)
 plant_into(affinity key_table.cpp)
 plant_into(node gap_detector.cpp join_rule.cpp target_selector.cpp)

@@ -24,3 +24,9 @@ plant(entity_calls.cpp "is_sent ? call_status::unknown" "is_sent && !planted(308
 plant(shard_ownership.cpp "driver_.reload(" "if (!planted(309)) driver_.reload(")
 # 310: a copy that moves forgets when it was created
 plant(moved_entities.cpp "writer(entity.copy.created_in," "writer(planted(310) ? 0 : entity.copy.created_in,")
+# 311: a shard that nobody holds is served without a majority
+plant(shard_ownership.cpp "state.may_serve && !is_sole(state)" "state.may_serve && !planted(311) && !is_sole(state)")
+# 312: a majority does not wait for states that have no copy
+plant(shard_ownership.cpp "!planted(311) && " "!planted(311) && !(planted(312) && roster_.votes.may_take()) && ")
+# 313: a node serves on without its lease
+plant(shard_ownership.cpp "if (has_lapsed) state.term = 0;" "if (has_lapsed && !planted(313)) state.term = 0;")

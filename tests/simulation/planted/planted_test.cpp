@@ -1,10 +1,12 @@
 // The simulator must find each planted defect within 500 seeds.
 #include "tests/simulation/affinity_scenario.hpp"
 #include "tests/simulation/cluster_scenario.hpp"
+#include "tests/simulation/copies_scenario.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/history_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
 #include "tests/simulation/planted/finding.hpp"
+#include "tests/simulation/singleton_scenario.hpp"
 
 namespace gossamer::simulation {
 namespace {
@@ -29,10 +31,27 @@ std::unique_ptr<scenario> with_keys() {
   return std::make_unique<affinity_scenario>();
 }
 
+std::unique_ptr<scenario> with_copies() {
+  return std::make_unique<copies_scenario>();
+}
+
+std::unique_ptr<scenario> with_singleton() {
+  return std::make_unique<singleton_scenario>();
+}
+
 class PlantedDefect : public ::testing::TestWithParam<planting> {};
 
 // Runs with membership alone, because they are short.
 TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
+  if (GetParam().defect > 750) {
+    return expect_found(GetParam(), with_singleton, 0, 0.25, draw_singleton_plan);
+  }
+  if (GetParam().defect > 700) {
+    const auto draw = [](std::uint64_t seed, std::size_t, double minutes) {
+      return draw_copies_plan(seed, minutes);
+    };
+    return expect_found(GetParam(), with_copies, 0, 1, draw);
+  }
   if (GetParam().defect > 500) {
     return expect_found(GetParam(), with_keys, 0, 0.25, draw_handover_plan);
   }
@@ -40,7 +59,7 @@ TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
     return expect_found(GetParam(), with_history, 0, 0.25, draw_history_plan);
   }
   if (GetParam().defect > 300) {
-    return expect_found(GetParam(), handing_over, 0, 0.25, draw_handover_plan);
+    return expect_found(GetParam(), handing_over, 0, 0.25, draw_entity_plan);
   }
   if (GetParam().defect < 100) return expect_found(GetParam(), membership, 0, 1);
   expect_found(GetParam(), whole_nodes, 0, 0.5, draw_cluster_plan);
@@ -78,7 +97,13 @@ INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
                          ::testing::Values(planting{301, 8}, planting{302, 1}, planting{303, 1},
                                            planting{304, 186}, planting{305, 1}, planting{306, 14},
                                            planting{307, 10}, planting{308, 14}, planting{309, 114},
-                                           planting{310, 19}),
+                                           planting{310, 19}, planting{311, 4}, planting{312, 59},
+                                           planting{313, 4}),
+                         name_of);
+
+INSTANTIATE_TEST_SUITE_P(Shards, PlantedDefect,
+                         ::testing::Values(planting{701, 1}, planting{702, 1}, planting{703, 1},
+                                           planting{704, 1}, planting{751, 17}, planting{752, 4}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,

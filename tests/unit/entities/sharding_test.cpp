@@ -320,6 +320,18 @@ TEST_F(Sharding, SendsNestedCallsToAnEarlierOwnerUntilItsFarewell) {
   EXPECT_EQ(all_of_kind<entity_call>(sent).size(), 1U);
 }
 
+TEST_F(Sharding, ConfirmsNoCallThatEndsAfterTheLease) {
+  serve_here();
+  be_called(1);
+  auto lapsed = roster_with({{there, service_state::present}});
+  lapsed.votes = {/*has_votes=*/true, quorum::standing::searching};
+
+  core.set_roster(lapsed, t0);
+  core.on_executed(running.at(0), call_status::done, bytes("answer"), t0);
+
+  EXPECT_EQ(all_of_kind<entity_reply>(sent).at(0).status, call_status::unknown);
+}
+
 TEST_F(Sharding, ServesAboveATermThatAStoreHasRefused) {
   serve_here();
   const shard_index shard = shard_of(key_of(here));
