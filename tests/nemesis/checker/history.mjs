@@ -64,7 +64,7 @@ export function emptyHistory(slowness = 1) {
     pages: [], // { room, boot, sentAt, answeredAt, entries, complete, error }, for each read of a log's end under load
     revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, warning, error }
     visits: [], // { user, boot, sentAt, outcome }, for each connect of such a user under load
-    // With affinity, a boot names its `worker` and a kill's `victim`, and a round has `games: { reads, keys, at }`. `reads` has a list of
+    // With affinity, a boot has `worker` and `victim`, and a round has `games: { reads, keys, at }`. `reads` has a list of
     // { worker, game, lines } or { status } for each key. `keys` has { held, stored } for each boot. `line` is a play's index.
     plays: [], // { key, previousKey, line, boot, entrance, seat, sentAt, answeredAt, error, worker, game, position, appliedAt }
     seats: [], // { id, boot, key, previousKey, worker, game, from, to, reason, closedByClient }, for each connection of a player

@@ -53,7 +53,7 @@ describe('silence', { concurrency: 2 }, () => {
     }));
 
     const quorum = { ...layout, env: { ...allSides.env, GOSSAMER_CLUSTER_MEMBERS_MIN: 2 } };
-    if (layout.hasHosts) it('without votes, a side below the minimum takes no key', alone(quorum, async (arena, loner, ...majority) => {
+    if (layout.hasHosts) it('without votes, a minority takes no key', alone(quorum, async (arena, loner, ...majority) => {
       const [own, foreign, fresh] = [await keyAt(loner), await keyAt(majority[0]), newKey()];
       const client = await arena.connect(loner, { query: { game: own } });
       const resume = freeze(arena, ...majority);

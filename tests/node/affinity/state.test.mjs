@@ -121,7 +121,7 @@ for (const [place, layout] of costlyLayouts) {
         assert.deepEqual(codes, [freeCode]);
       }));
 
-      it(`a kick by another worker waits for an async rule on the code of a client on ${name}`, shared(async (arena, front, holder) => {
+      it(`a kick by another worker waits for the code of a client on ${name}`, shared(async (arena, front, holder) => {
         const [key, code, client] = [await keyAt(holder), newKey(), await arena.connect(front, transport)];
         const [guest, codes, { id }] = [client.socket.io.socket(`/game-${key}`), [], client];
         await next(guest, 'connect');
@@ -172,7 +172,7 @@ for (const [place, layout] of costlyLayouts) {
     }
 
     for (const [company, count] of Object.entries({ alone: 1, 'with a peer': 2 })) {
-      it(`io.close() and the exit lose no code of an async rule, ${company}`, alone({ ...layout, count }, async (arena, front) => {
+      it(`io.close() loses no code of an async rule, ${company}`, alone({ ...layout, count }, async (arena, front) => {
         const [code, client, codes] = [newKey(), await arena.connect(front), []];
         client.socket.on('created', (game) => codes.push(game.code));
         await front.run(({ io, socketOf }, id, code) => void setImmediate(() => {

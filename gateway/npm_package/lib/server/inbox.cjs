@@ -55,7 +55,7 @@ function deliver(conn, packets) {
 class Inbox {
   /** While the process exits, messages are still read and translated, but only the responses to polling clients are executed. */
   isExiting = false;
-  /** @type {Map<number, import('./child.cjs').Answer>} the outcomes and locations that have been read, by the number of their request */
+  /** @type {Map<number, import('./child.cjs').Answer>} the outcomes and locations that are read, by their request's number */
   unsettledOutcomes = new Map();
   #child;
   /** @type {Run | undefined} the latest message, if it is a run that still waits */

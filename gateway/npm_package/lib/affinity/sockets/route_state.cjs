@@ -19,7 +19,8 @@ const { admissionMs } = require('../../base/timeouts.cjs');
  * @property {boolean} [isRepeated] is true if the old socket has already had the packet
  * @property {boolean} [isEarly] is true for a CONNECT that has come while the namespace had no socket
  * @typedef {'findKey' | 'findHolder' | 'load' | 'deliver' | 'drop' | 'skip' | 'move' | 'arrive' | 'release' | 'close' | 'rest'
- *   | 'supersede' | 'awaitHandlers' | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents' | 'awaitListener'} Verb
+ *   | 'supersede' | 'awaitHandlers' | 'awaitHandover' | 'awaitDispatch' | 'awaitAdmission' | 'awaitEvents'
+ *   | 'awaitListener'} Verb
  */
 /**
  * @template {Item} Input
