@@ -35,6 +35,7 @@ void affinity_scenario::begin(world& machines, const plan& faults) {
   random_ = seeded_random(plan_.seed ^ 0x6b6579U);
   ledger_.emplace(machines, [this](const std::string& message) { violated(*world_, message); });
   ledger_->objection = std::bind_front(&affinity_scenario::objection, this);
+  draw_votes(options_, plan_.seed, /*has_folders=*/true);
   if (plan_.seed % 3 == 0) options_.members_min = plan_.machines / 2 + 1;
   if (!plan_.rolling && random_.below(2) == 0) options_.link.unreachable_after = seconds(6);
   options_.is_audited = false;

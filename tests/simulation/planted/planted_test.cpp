@@ -117,7 +117,8 @@ INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
 
 INSTANTIATE_TEST_SUITE_P(Affinity, PlantedDefect,
                          ::testing::Values(planting{501, 244}, planting{502, 1}, planting{503, 3},
-                                           planting{504, 1}),
+                                           planting{504, 1}, planting{505, 1}, planting{506, 1},
+                                           planting{507, 1}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {
