@@ -2,7 +2,7 @@
 #include "gateway/control/actors_text.hpp"
 
 #include "gateway/control/text_table.hpp"
-#include "gossamer/args.hpp"
+#include "gossamer/json_codec.hpp"
 #include "runtime/base/log_field.hpp"
 
 #include <algorithm>
