@@ -363,10 +363,10 @@ TEST_P(VoteSearch, FindsNoFailure) {
 auto cases_up_to(std::uint64_t count) {
   return ::testing::Combine(::testing::Values(count), ::testing::ValuesIn(searches));
 }
-constexpr auto name_of = [](const auto& info) { return std::get<1>(info.param).name; };
-INSTANTIATE_TEST_SUITE_P(Few, VoteSearch, cases_up_to(12), name_of);
-INSTANTIATE_TEST_SUITE_P(Many, VoteSearch, cases_up_to(150), name_of);
-INSTANTIATE_TEST_SUITE_P(Most, VoteSearch, cases_up_to(50'000), name_of);
+constexpr auto search_name = [](const auto& info) { return std::get<1>(info.param).name; };
+INSTANTIATE_TEST_SUITE_P(Few, VoteSearch, cases_up_to(12), search_name);
+INSTANTIATE_TEST_SUITE_P(Many, VoteSearch, cases_up_to(150), search_name);
+INSTANTIATE_TEST_SUITE_P(Most, VoteSearch, cases_up_to(50'000), search_name);
 
 /// Each defect of plant_quorum.cmake comes with the attempt that has found it, where its search
 /// begins.
