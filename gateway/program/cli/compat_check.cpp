@@ -65,6 +65,13 @@ void print_advice(const node_project& project) {
              advice);
 }
 
+/// Returns the exit code.
+int print_only_advice(const node_project& project) {
+  const auto advice = advise_on_node_package(project);
+  fmt::print("{}", advice.empty() ? "no Socket.IO server was found\n" : advice);
+  return needs_change_for_node_package(project) ? 1 : 0;
+}
+
 }  // namespace
 
 std::vector<comparison> compare_packages(const boost::json::object& package) {
@@ -73,7 +80,6 @@ std::vector<comparison> compare_packages(const boost::json::object& package) {
     const auto* const packages = package.if_contains(group);
     if (packages == nullptr || !packages->is_object()) continue;
     for (const auto& [name, version] : packages->get_object()) {
-      if (name == "socket.io-gossamer" || name.starts_with("socket.io-gossamer-linux-")) continue;
       if (const auto* const row = row_of(package_rows(), name)) {
         comparisons.push_back(as_compared(name, *row));
         if (is_too_old(version, *row)) comparisons.back().state = "missing";
@@ -162,6 +168,7 @@ std::optional<int> run_compat_check(int argc, char** argv) {
       project.options = content;
     }
   }
+  if (uses_node_package(project)) return print_only_advice(project);
   print_advice(project);
   std::size_t widest = 0;
   for (const auto& entry : comparisons) widest = std::max(widest, entry.name.size());

@@ -2,6 +2,7 @@
 // gossamer, differ, or are missing.
 //
 // Its data is in compat_table.hpp. Before the comparison, it prints the advice of compat_node.hpp.
+// A project that depends on socket.io-gossamer gets only that advice.
 #pragma once
 
 #include <boost/json/object.hpp>

@@ -185,13 +185,27 @@ void add_notes(const node_project& project, std::vector<remark>& remarks) {
   }
 }
 
+/// Returns the worst remark first, and nothing if the project has no Socket.IO server.
+std::vector<remark> remarks_on(const node_project& project) {
+  auto remarks = judge_releases(project);
+  if (!remarks.empty()) add_notes(project, remarks);
+  std::ranges::stable_sort(remarks, std::ranges::greater{}, &remark::verdict);
+  return remarks;
+}
+
 }  // namespace
 
+bool needs_change_for_node_package(const node_project& project) {
+  return std::ranges::contains(remarks_on(project), fit::no, &remark::verdict);
+}
+
+bool uses_node_package(const node_project& project) {
+  return declared_range(project, "socket.io-gossamer").has_value();
+}
+
 std::string advise_on_node_package(const node_project& project) {
-  auto remarks = judge_releases(project);
+  const auto remarks = remarks_on(project);
   if (remarks.empty()) return {};
-  add_notes(project, remarks);
-  std::ranges::stable_sort(remarks, std::ranges::greater{}, &remark::verdict);
   const auto worst = remarks.front().verdict;
   const auto* const verdict = worst == fit::yes       ? "can run unchanged"
                               : worst == fit::perhaps ? "may be able to run unchanged"

@@ -19,5 +19,9 @@ struct node_project {
 /// Returns lines with the verdict, the command that starts the project, and notes. Returns an empty
 /// text if the project has no Socket.IO server.
 [[nodiscard]] std::string advise_on_node_package(const node_project& project);
+/// Returns true if that verdict is that the project needs a change.
+[[nodiscard]] bool needs_change_for_node_package(const node_project& project);
+/// Returns true if the project depends on socket.io-gossamer, and so keeps its Node.js server.
+[[nodiscard]] bool uses_node_package(const node_project& project);
 
 }  // namespace gossamer::cli

@@ -59,3 +59,13 @@ it('the name of a script suggests run, and all other words go to the program', a
     assert.equal((await outputOf(site, line.split(' '))).trim(), `program [${line}]`);
   }
 });
+
+it('compat-check gives a project that has the package no table for a port, and the exit code of its advice', async (t) => {
+  const dependencies = { 'socket.io': '^4.8.0', 'socket.io-gossamer': 'file:a.tgz', '@socket.io/mongo-adapter': '^0.4.0' };
+  const files = { 'package.json': JSON.stringify({ dependencies }), 'options.json': '{"transports": ["webtransport"]}' };
+  const site = new Site(t, files);
+  const output = await outputOf(site, ['compat-check', 'package.json']);
+  assert.match(output, /^This project can run unchanged[^]*mongo-adapter: your adapter is kept/);
+  assert.doesNotMatch(output, /^(same|differs|missing|unknown) |table/m);
+  assert.match(await outputOf(site, ['compat-check', ...Object.keys(files)], {}, 1), /needs a change/);
+});

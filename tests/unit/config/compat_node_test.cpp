@@ -104,9 +104,8 @@ TEST_F(CompatNode, NotesOptions) {
   EXPECT_THAT(advice(packages, R"({"transports": ["polling", "webtransport"]})"), needs_change);
 }
 
-TEST_F(CompatNode, ChangesNeitherTheTableNorTheExitCode) {
-  write_manifest("app", R"({"dependencies": {"socket.io": "^4.0.0",
-    "socket.io-gossamer": "file:a.tgz", "socket.io-gossamer-linux-x64": "file:b.tgz"}})");
+TEST_F(CompatNode, ChangesNeitherTheTableNorTheExitCodeOfAPort) {
+  write_manifest("app", R"({"dependencies": {"socket.io": "^4.0.0"}})");
   write_manifest("app/node_modules/socket.io", R"({"version": "4.5.4"})");
   std::array<std::string, 3> words{"gossamer", "compat-check", top_ / "app/package.json"};
   std::array arguments{words[0].data(), words[1].data(), words[2].data()};
