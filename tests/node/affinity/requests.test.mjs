@@ -12,7 +12,9 @@ import { within } from '../../clients/lib/poll.mjs';
 import { patience_ms, waitFor } from '../../lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { each, range } from '../cluster/lib.mjs';
-import { answerTo, claim, costlyLayouts, keyAt, layouts, newKey, next, recorded, sharing, stalled, transports } from './lib.mjs';
+import {
+  alone, answerTo, claim, costlyLayouts, keyAt, layouts, newKey, next, recorded, sharing, stalled, transports,
+} from './lib.mjs';
 
 const address = '127.0.0.77';
 const post = { method: 'POST' };
@@ -256,3 +258,11 @@ for (const [place, layout] of costlyLayouts) {
     }));
   });
 }
+
+it('an empty POST ends at a holder with optimizeEmptyRequests', alone({ count: 2, express: true, optimizeEmptyRequests: true },
+  async (arena, front, holder) => {
+    const [game, headers] = [await keyAt(holder), { 'content-type': 'application/json', 'content-length': 0 }];
+    const answers = await each(['/new-by-express', '/digest'],
+      (path) => arena.request(front, `${path}?game=${game}`, { ...post, headers }));
+    assert.deepEqual(answers.map(({ status }) => status), [201, 200]);
+  }));

@@ -61,7 +61,7 @@ const routesOf = ({ movesOf, record }) => ({
   },
 });
 
-function createSite({ pem, http2, express }, game) {
+function createSite({ pem, http2, express, optimizeEmptyRequests }, game) {
   const routes = routesOf(game);
   function route(request, response) {
     const url = new URL(request.url, 'http://site');
@@ -74,7 +74,8 @@ function createSite({ pem, http2, express }, game) {
     .use(route);
   const create = http2 ? require('node:http2').createSecureServer : require(pem ? 'node:https' : 'node:http').createServer;
   const sockets = new WebSocketServer({ noServer: true });
-  return create({ key: pem, cert: pem, allowHTTP1: true }, handler).on('upgrade', (request, connection, head) => {
+  const server = create({ key: pem, cert: pem, allowHTTP1: true, optimizeEmptyRequests }, handler);
+  return server.on('upgrade', (request, connection, head) => {
     if (!request.url.startsWith('/plain')) return;
     sockets.handleUpgrade(request, connection, head, (socket) => {
       socket.send(`${process.pid} ${request.socket.remoteAddress}`);

@@ -127,7 +127,8 @@ async function forwardRequest(tunnel, request, response) {
   const { socket } = request;
   const sendsBody = hasBody(request);
   const method = request.method === 'HEAD' ? 'HEAD' : 'GET';
-  const headers = { Connection: 'close', ...sendsBody && { 'Transfer-Encoding': 'chunked' } };
+  // Without either header, Node's option `optimizeEmptyRequests` would drop the request's event `end`.
+  const headers = { Connection: 'close', ...sendsBody ? { 'Transfer-Encoding': 'chunked' } : { 'Content-Length': 0 } };
   const createConnection = () => /** @type {any} */ (tunnel);
   const outgoing = http.request({ createConnection, method, headers, maxHeaderSize: headerBytesMax }).on('error', () => {});
   outgoing.shouldKeepAlive = true;
