@@ -231,11 +231,13 @@ class Integration {
     lifetime.open(engine, server);
     takeOver(engine, {
       // A server whose connections come from elsewhere never listens, so its first request starts the child.
-      childFor: ({ socket, _query: { sid } }) => {
+      childFor: ({ socket, _query: { sid, transport } }) => {
         if (!sid && this.drain.refusesSessions) return undefined;
         if (!sid && engine === this.affinity?.closing.engine) {
           if (!Reflect.get(socket, 'server')?.listening) return undefined;
         } else if (!lifetime.engines.has(engine)) {
+          const { child } = lifetime;
+          if (sid && transport === 'polling' && !server?.listening && child?.hasServerClosed) return child;
           if (!server?.listening && (sid || !Reflect.get(socket, 'server')?.listening)) return undefined;
           lifetime.open(engine, server);
         }

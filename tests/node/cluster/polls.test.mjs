@@ -1,8 +1,12 @@
 // A proxy repeats a poll whose connection closes without a response. The session must not go on without that response.
+// A worker that closes in order costs the sessions of other workers no response.
 import assert from 'node:assert/strict';
+import http from 'node:http';
+import https from 'node:https';
 import { test } from 'node:test';
 import { patience_ms, waitFor } from '../../lib/wait.mjs';
-import { each, range, staged } from './lib.mjs';
+import { pem } from '../certificate.mjs';
+import { each, ended, polling, range, staged } from './lib.mjs';
 
 /** Makes a request at one worker, and returns the status and the packets. */
 async function request({ port }, sid, body) {
@@ -88,3 +92,35 @@ test('a poll that overtakes the confirmation of the last response waits for it',
     assert.equal((await receive(number % 2 ? owner : relay, sid, 1))[0][1], number);
   }
 }));
+
+for (const [scheme, settings] of Object.entries({ HTTP: {}, HTTPS: { pem: String(pem) } })) {
+  test(`the polling clients of other workers stay if one calls io.close() and exits, with ${scheme}`, staged(async (stage) => {
+    const app = await stage.app({ workers: 3, ...settings, options: { pingInterval: 600_000 } });
+    const [leaver, ...stayers] = app.workers;
+    await leaver.run((scope) => void scope.io.httpServer.on('request', ({ method }, response) => {
+      if (method === 'GET') response.on('close', () => scope.notes.pop()) && scope.notes.push(method);
+    }));
+    const connectTo = (options) => app.spread({ ...polling, reconnection: false, ...options }, stayers);
+    const [idleClients, busyClients] = [[...await connectTo(), ...await connectTo(), ...await connectTo()], await connectTo()];
+    const clients = [...idleClients, ...busyClients];
+    // A browser keeps its connections.
+    for (const { socket } of idleClients.slice(2)) {
+      socket.io.engine.transport.opts.agent = new (settings.pem ? https : http).Agent({ keepAlive: true, ca: settings.pem });
+    }
+    await waitFor(async () => {
+      await each(idleClients, (client) => client.ask('worker'));
+      await app.shiftRoundRobin();
+      return leaver.run(({ notes }) => notes.length > 1);
+    }, 'polls that the worker carries');
+    let hasLeft = false;
+    const talks = each(busyClients, async (client) => {
+      while (!hasLeft) await client.ask('worker');
+    });
+    await leaver.run(({ io }) => void setImmediate(() => io.close(() => process.exit(1))));
+    await ended([leaver.pid]).finally(() => { hasLeft = true; });
+    await talks;
+    assert.deepEqual(clients.flatMap(({ disconnects }) => disconnects), []);
+    await stayers[0].emit([], 'news', 1);
+    await each(clients, (client) => client.gets('news', [1]));
+  }));
+}

@@ -7,6 +7,7 @@ const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
 const { captureContext } = require('../base/context.cjs');
 const { guard, unguarded } = require('../base/faults.cjs');
 const { sessionOf } = require('../base/internals.cjs');
+const { endKeepAlive } = require('../process/listeners.cjs');
 const { headersOf, noteCookies, pollingHeaders, targetOf } = require('./request_head.cjs');
 const { transportClassesOf } = require('./transport_classes.cjs');
 
@@ -176,6 +177,7 @@ class RelayedRequest {
     const isPoll = request.method === 'GET' && !this.#session;
     this.#owesReport = isPoll;
     if (this.#response.headersSent) return this.#report(false);
+    if (this.#child.hasServerClosed) endKeepAlive(this.#response);
     if (isPoll) this.#response.on('finish', () => this.#report(true));
     if (!answer) {
       unguarded(() => this.#response.writeHead(503).end());

@@ -101,6 +101,8 @@ class Child {
   waitingRequests = new WaitingRequests(this);
   isRunning = true;
   isReady = false;
+  /** True once its server has closed. It then serves only the last polls, also those of other workers' sessions. */
+  hasServerClosed = false;
   /** True if the child is ready, and subscribes to Redis. */
   hasRedis = false;
   /** True if the application has set a filter late, and has not called `synced` since. */

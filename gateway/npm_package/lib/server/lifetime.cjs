@@ -179,6 +179,7 @@ class Lifetime {
     this.serves = false;
     this.#integration.affinity?.setChild(undefined);
     this.#idleSeconds = 0;
+    child.hasServerClosed = true;
     child.spareReaders();
     if (!child.hasCluster) this.child = undefined;
     const retire = () => {
