@@ -1,7 +1,7 @@
 // The steps of a worker's stop. Each row has the inputs, the times until which some facts hold, and the effects with their times.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { StopState, awaitsChild, awaitsKeys, childAfterClose, needsListener } from '../lib/process/stop_state.cjs';
+import { StopState, awaitsChild, awaitsKeys, childAfterClose, needsListener, tickMs } from '../lib/process/stop_state.cjs';
 
 const retire = (changes) => ({ kind: 'retire', order: { defaultDrainMs: 3_600_000, spreadMs: 5000, ...changes } });
 const [sigterm, sigint] = ['SIGTERM', 'SIGINT'].map((signal) => ({ kind: 'signal', signal }));
@@ -28,6 +28,8 @@ for (const [name, inputs, ends, expected] of [
   ['an empty worker waits for the last polls', { 0: retire() }, {}, 'leavePorts 0, retired 3'],
   ['a request finishes', { 0: retire() }, { hasRequests: 50 }, 'leavePorts 0, retired 50'],
   ['so does the handler of a client that has left', { 0: retire() }, { hasClients: 20 }, 'leavePorts 0, retired 20'],
+  ['so does hidden work', { 0: retire() }, { mayHideWork: 14 }, 'leavePorts 0, retired 14'],
+  ['but only within the time', { 0: retire({ drainMs: 8000 }) }, { mayHideWork: ever }, 'leavePorts 0, retired 8'],
   ['an endless stream gets a minute', { 0: retire() }, { hasRequests: ever }, 'leavePorts 0, retired 60'],
   ['--drain sets the deadline', { 0: retire({ drainMs: 90_000 }) }, { hasRequests: ever }, 'leavePorts 0, retired 90'],
   ['affinity lengthens it', { 0: retire() }, { hasRequests: ever, keysDrainMs: 120_000 }, 'leavePorts 0, retired 120'],
@@ -44,6 +46,7 @@ for (const [name, inputs, ends, expected] of [
   ['SIGTERM ends an idle worker', { 0: sigterm }, {}, 'leavePorts 0, deliver 0'],
   ['sessions do not wait for a stream', { 0: sigterm }, { hasClients: 1, hasRequests: ever },
     'leavePorts 0, moveSessions 1, deliver 5'],
+  ['nor for hidden work', { 0: sigterm }, { mayHideWork: 3 }, 'leavePorts 0, moveSessions 0, deliver 3'],
   ['polling clients keep the port open', { 0: sigterm }, { hasClients: 1, hasPollingClients: 1 }, 'leavePorts 1, deliver 2'],
   ['but only for half the time', { 0: sigterm }, { hasClients: ever, hasPollingClients: ever }, 'leavePorts 2, deliver 5'],
   ['SIGTERM shortens a retirement', { 0: retire(), 9: sigterm }, { hasClients: ever }, 'leavePorts 0, leavePorts 9, deliver 14'],
@@ -58,6 +61,19 @@ for (const [name, inputs, ends, expected] of [
 ]) {
   it(name, () => assert.equal(play(inputs, ends, underRun), expected));
 }
+
+it('after SIGTERM, 100 clients leave each second, but all within a quarter of the time', () => {
+  const spreadMsOf = (clientCount, plan) => {
+    const state = Object.assign(new StopState(), { plan });
+    state.step(sigterm, { hasClients: true }, 0);
+    let now = 0;
+    for (let count = clientCount; (count -= state.leaverCount(count, now)) > 0;) now += tickMs;
+    return now + tickMs;
+  };
+  const long = { ...underRun, stopMs: 30_000 };
+  assert.deepEqual([[3, long], [500, long], [30_000, long], [500, underRun], [500, { ...long, ignoresListener: true }]]
+    .map((row) => spreadMsOf(...row)), [50, 5000, 7500, 1250, 50]);
+});
 
 it('without run, a signal waits only for keys', () => {
   assert.equal(play({ 0: sigterm }, { hasRequests: ever, listensForSigint: ever }), 'deliver 0');

@@ -11,6 +11,8 @@ function play(script) {
     const now = 1000 * Number(seconds);
     if (verb === 'event') return work.admit(now);
     if (verb === 'recall') return String(work.recall());
+    if (verb === 'check') return work.beginAckWait(now) ? 'ask' : 'close';
+    if (verb === 'owed' || verb === 'paid') return work.noteAck(verb === 'owed') ?? [];
     if (verb === 'promise' || verb === 'ack') tasks.set(name, work.begin(verb === 'promise', now));
     if (verb === 'dismiss') work.dismiss(5000, now);
     for (const task of verb === 'end' ? [tasks.get(name)] : work.expired(now)) work.end(task, () => now);
@@ -28,6 +30,9 @@ for (const [name, script, expected] of [
   ['no event follows one that was left out', '0 dismiss, 0 event, 0 promise p, 1 event', 'close late skip'],
   ['an ack is awaited for 10 s', '0 ack a, 1 dismiss, 9.9 sweep, 10 sweep', 'close'],
   ['a pending promise is awaited for longer', '0 ack a, 0 promise p, 1 dismiss, 30 sweep, 30 event', 'run'],
+  ["events run while the client's ack is awaited, for 10 s", '0 dismiss, 0 check, 0 event, 0 owed, 9 event, 9 check, 10 check',
+    'close ask run run ask close'],
+  ['they end with that wait', '0 dismiss, 0 check, 0 paid, 0 event', 'close ask late'],
   ['a recalled client goes on', '0 promise p, 1 dismiss, 2 recall, 3 end p, 9 event', 'true run'],
   ['a client that has lost an event cannot be recalled', '0 dismiss, 1 event, 1 recall', 'close late false'],
 ]) it(name, () => assert.equal(play(script), expected));

@@ -197,6 +197,8 @@ void app_driver::confirm_sent(std::uint64_t number) const {
 
 void app_driver::answer(const from_app::query& message) {
   if (message.kind == query_kind::sent) return confirm_sent(message.number);
+  if (message.kind == query_kind::acks)
+    return link_.send(to_app::outcome{message.number, !sockets_.owes_ack(message.session)});
   if (message.kind == query_kind::metrics)
     return link_.send(to_app::outcome{message.number, /*is_complete=*/true, {metrics_.text()}});
   if (message.kind == query_kind::obstacle)

@@ -383,6 +383,14 @@ void app_sockets::execute(const from_app::client_ack& message) {
   if (const auto handler = entry->second.complete(message.ack_id)) (*handler)(answer.args.keep());
 }
 
+bool app_sockets::owes_ack(std::uint64_t session_number) const {
+  const app_session* const session = sessions_.find(session_number);
+  return session != nullptr && std::ranges::any_of(session->sockets, [this](auto number) {
+           const auto& extras = find(number)->core->extras;
+           return extras != nullptr && !extras->acks.empty();
+         });
+}
+
 // -- sockets that move between workers ------------------------------------------------------------
 
 void app_sockets::serve_moves() {

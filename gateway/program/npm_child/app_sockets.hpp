@@ -53,6 +53,8 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   /// Reports what sockets need that move between workers: see `to_app::removal_begins` and
   /// `to_app::acks_kept`. Call it before the node joins its cluster.
   void serve_moves();
+  /// Returns true while a broadcast of another node awaits an ack of this session's client.
+  [[nodiscard]] bool owes_ack(std::uint64_t session_number) const;
   /// Ends the kept acks that are overdue. Call it about once a second.
   void expire_acks(time_point now);
   /// Closes all sessions and ends all mirrors, when the application will detach no more sockets.

@@ -107,7 +107,7 @@ enum class key_event : std::uint8_t {
 };
 enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
 enum class tcp_option : std::uint8_t { keep_alive_seconds, no_delay, reset };
-enum class query_kind : std::uint8_t { metrics, members, synced, round_trip, obstacle, sent };
+enum class query_kind : std::uint8_t { metrics, members, synced, round_trip, obstacle, sent, acks };
 enum class emitter_kind : std::uint8_t {
   join,
   leave,
@@ -306,7 +306,9 @@ struct query {
   /// A query with the number 0 gets no `outcome`. It reports that the event loop makes progress.
   std::uint64_t number = 0;
   query_kind kind{};
-  friend void fields(auto& io, query& self) { io(self.number, self.kind); }
+  /// For the kind `acks`, whose outcome is complete unless this client owes another node an ack.
+  std::uint64_t session = 0;
+  friend void fields(auto& io, query& self) { io(self.number, self.kind, self.session); }
 };
 
 /// A polling request of a client. The child answers with a `response`.

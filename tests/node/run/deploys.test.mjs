@@ -7,14 +7,15 @@ import { get, isAlive } from '../../lib/launcher.mjs';
 import { secret } from '../../lib/stage.mjs';
 import { waitFor } from '../../lib/wait.mjs';
 import { Site, allEnded, workersIn } from './lib.mjs';
-import { Load, workSource } from './load.mjs';
+import { Load, nestSource, workSource } from './load.mjs';
 
 const deployCount = Number(process.env.DEPLOYS ?? 20);
 
-it(`${deployCount} reloads`, async (t) => {
+async function cutsNothing(t, source) {
   const load = new Load(t);
-  const site = await new Site(t, { 'app.cjs': workSource }, { JOURNAL: load.journal }).run();
+  const site = await new Site(t, { 'app.cjs': source }, { JOURNAL: load.journal }).run();
   await load.start(site.url, { handlerMs: 8000, streamMs: 15_000, uploadMs: 50_000 });
+  if (source === nestSource) await load.startSaves(load.sockets, 6000);
   const generations = [site.workers];
   for (let count = 0; count < deployCount; count++) {
     // A third old generation would end the oldest one.
@@ -25,8 +26,12 @@ it(`${deployCount} reloads`, async (t) => {
   }
   await allEnded(generations.slice(0, -1).flat());
   t.diagnostic(`${await load.assertNothingCut()} pieces of work`);
+  if (source === nestSource) t.diagnostic(`${(await load.assertAllSaved()).join(' events and ')} disconnects without an ack`);
   assert.doesNotMatch(site.app.log, /it cuts/);
-});
+}
+
+it(`${deployCount} reloads`, (t) => cutsNothing(t, workSource));
+it(`${deployCount} reloads of NestJS`, (t) => cutsNothing(t, nestSource));
 
 it(`${deployCount} stops behind HAProxy`, async (t) => {
   const load = new Load(t);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { get, isAlive, temporaryFolder } from '../../lib/launcher.mjs';
 import { waitFor } from '../../lib/wait.mjs';
@@ -57,6 +58,24 @@ async function drains(t) {
   assert.deepEqual(players.map(({ closedAt }) => closedAt.length), [1, 0, 0]);
   assert.match(await site.reload('--force', '--drain', '0'), /^0 /);
   await site.app.says('the old workers have ended');
+}
+
+async function keepsIdleGames(t) {
+  const withHas = (version) => source(version, `const games = new Set();
+    const gossamer = require('socket.io-gossamer').attach(io, { affinity: { has: (key) => games.has(key) } });`);
+  const site = await new Site(t, { 'app.cjs': withHas(1) }, rules).run();
+  const player = await site.connect({ game: 'chess' });
+  const holder = await ask(player, 'games.add("chess"), process.pid');
+  player.close();
+  site.write(withHas(2));
+  assert.match(await site.reload(), /^0 /);
+  await allEnded(site.workers.filter((pid) => pid !== holder));
+  await delay(15_000); // A page reload gets 10 s, and the last polls 3 s.
+  const returner = await site.connect({ game: 'chess' });
+  assert.deepEqual(await ask(returner, '[version, games.delete("chess"), gossamer.release("chess")]'), [1, true, null]);
+  returner.close();
+  await site.app.says('the old workers have ended');
+  assert.doesNotMatch(site.app.log, /their state ends/);
 }
 
 async function staysReady(t) {
@@ -138,6 +157,7 @@ async function choosesApplication(t) {
 
 describe('a reload', { concurrency: 2 }, () => {
   it('lets two generations drain, and ends them on demand', drains);
+  it('keeps a game without players while the rule has confirms it', keepsIdleGames);
   it('leaves the host ready while an old worker drains, is blocked and ends', staysReady);
   it('hands the games over with save', handsOver);
   for (const signal of ['SIGHUP', 'SIGUSR2']) it(`by ${signal} disconnects each client once`, (t) => movesClients(t, signal));

@@ -221,7 +221,7 @@ function patchClasses({ prototypes }, hooks, workHooks) {
  * @typedef {object} WorkHooks They get only sessions of gossamer, which have the field `work`.
  * @property {(conn: Socket['conn']) => boolean} admits is false if the client's event must not run
  * @property {(conn: Socket['conn']) => () => void} begin notes an owed ack or a running middleware, and returns its end
- * @property {(conn: Socket['conn'], handler: Function, result: unknown) => void} noteResult
+ * @property {(conn: Socket['conn'], handler: Function, result: unknown, isConnect?: boolean) => void} noteResult
  */
 
 /**
@@ -268,10 +268,7 @@ function watchHandlers({ Socket, Namespace }, hooks) {
   /** @type {(emitter: any, conn: Socket['conn'], name: string, args: unknown[]) => boolean} */
   function callListeners(emitter, conn, name, args) {
     const listeners = emitter.rawListeners(name);
-    for (const listener of listeners) {
-      const result = listener.apply(emitter, args);
-      if (result !== undefined) hooks.noteResult(conn, listener, result);
-    }
+    for (const listener of listeners) hooks.noteResult(conn, listener, listener.apply(emitter, args), emitter.conn !== conn);
     return listeners.length > 0;
   }
   /** @type {(emitter: any, conn?: Socket['conn']) => boolean} Domains and `captureRejections` need Node's own method. */

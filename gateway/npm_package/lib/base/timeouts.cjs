@@ -36,12 +36,16 @@ const timeouts = Object.freeze({
   keepAliveMs: 1000,
   /** The time over which a worker closes its clients, so that they do not all reconnect at once. Many clients take longer. */
   spreadMs: 5000,
+  /** The usual time between two closes. Admitting clients at this pace costs a successor about a fifth of a core. */
+  closeGapMs: 10,
   /** Keeps a client that never falls silent from staying on the old code. */
   busyClientMs: 5000,
   /** A client that was closed between two polls fetches its last events within this time. */
   lastPollMs: 2000,
   /** Some handlers never ack, and some middleware drops events. Without a pending promise, neither is awaited for longer. */
   owedAckMs: 10_000,
+  /** A listener that returns no promise may still have begun work, which gets this time. */
+  hiddenWorkMs: 10_000,
   /** A retiring worker without affinity has this time for its work, unless `reload --drain` says otherwise. */
   drainMs: 60_000,
   /** The same after SIGTERM, unless `run --drain` says otherwise. */
@@ -94,10 +98,11 @@ assertOrder('the primary does not kill a worker that waits for its child',
   timeouts.childExitMs + timeouts.readersMs, timeouts.hangMs);
 assertOrder("a client's last poll may come on a new connection", timeouts.keepAliveMs, timeouts.lastPollMs);
 assertOrder('the last busy client finishes its work within a drain',
-  timeouts.spreadMs + timeouts.busyClientMs + 2 * timeouts.owedAckMs, timeouts.drainMs);
+  timeouts.spreadMs + timeouts.busyClientMs + 2 * timeouts.owedAckMs + timeouts.hiddenWorkMs, timeouts.drainMs);
 assertOrder('a stop leaves time for the last polls, and for the exit before Docker kills the container',
   timeouts.firstRequestMs, timeouts.keepAliveMs, timeouts.stopMs / 2, timeouts.stopMs, dockerKillMs);
 assertOrder('a search outlasts a closed server that keeps the key', timeouts.closedKeysMs, timeouts.keySearchMs);
+assertOrder('a search outlasts a stop that keeps the key for hidden work', timeouts.hiddenWorkMs, timeouts.keySearchMs);
 assertOrder('a search outlasts the loading of its key', timeouts.loadMs, timeouts.keySearchMs);
 assertOrder('a handover after a signal begins before Docker kills the container',
   timeouts.stopWorkMs + timeouts.pendingWorkMs, dockerKillMs);

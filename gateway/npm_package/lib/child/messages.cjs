@@ -21,7 +21,7 @@ const fromChild = Object.freeze({
 });
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
-const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4, sent: 5 });
+const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4, sent: 5, acks: 6 });
 const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6, lost: 7 });
 const lookupModes = Object.freeze({ spread: 0, claim: 1, make: 2 });
 const lookupResults = Object.freeze({ held: 0, offered: 1, overLimit: 2, unavailable: 3, outnumbered: 4 });

@@ -124,9 +124,9 @@ class ToChild {
     this.#begin(toChild.answerPeer).number(number).text(payload);
   }
 
-  /** @type {(number: number, kind: number) => void} */
-  query(number, kind) {
-    this.#begin(toChild.query).number(number).number(kind);
+  /** @type {(number: number, kind: number, session?: number) => void} */
+  query(number, kind, session) {
+    this.#begin(toChild.query).number(number).number(kind).number(session ?? 0);
   }
 
   /**

@@ -9,9 +9,9 @@ const { setImmediate } = require('node:timers');
 const { endStandIn } = require('./accepted.cjs');
 const { guard, throwForeign, unguarded } = require('../base/faults.cjs');
 const { checkClasses, watchAbsent, watchMethod, watchUnused } = require('../base/filters.cjs');
-const { sessionPrototypeOf } = require('../base/internals.cjs');
+const { awaitedAckIdsOf, sessionPrototypeOf } = require('../base/internals.cjs');
 const { asList } = require('../child/fields.cjs');
-const { reasons } = require('../child/messages.cjs');
+const { queryKinds, reasons } = require('../child/messages.cjs');
 const { Output } = require('./output.cjs');
 const { Transport } = require('./transport.cjs');
 const { transportClassesOf, wrapsOnPacket } = require('./transport_classes.cjs');
@@ -455,6 +455,13 @@ class Connection extends EventEmitter {
   }
 
   // -- the end --
+
+  /** @param {(isOwed: boolean) => void} done learns whether the client owes an ack, to this or to another node */
+  checkAcks(done) {
+    const number = this.child.expect((/** @type {import('../server/child.cjs').Outcome | undefined} */ outcome) =>
+      done(outcome?.isComplete === false || this.mirrors.some(({ socket }) => awaitedAckIdsOf(socket).length > 0)));
+    this.child.link.toChild.query(number, queryKinds.acks, this.#number);
+  }
 
   /**
    * Engine.IO closes within this call, unless it still has something to write. On a WebSocket, that is each packet after the

@@ -6,13 +6,11 @@ const { owedAckMs } = require('../base/timeouts.cjs');
 const { counted, flushWarnings, warn } = require('../base/warnings.cjs');
 const { hasLoss, noteLoss } = require('./exit_code.cjs');
 const { SharedListeners } = require('./listeners.cjs');
-const { StopState } = require('./stop_state.cjs');
-const { countBusyClients, sweepWork, takeLosses } = require('./work.cjs');
+const { StopState, tickMs } = require('./stop_state.cjs');
+const { countBusyClients, mayHideWork, sweepWork, takeLosses } = require('./work.cjs');
 
 /** @import { Effect, Facts, Input, Order } from './stop_state.cjs' */
 
-/** Node has no event for a connection that becomes idle, so a stopping worker looks this often. */
-const tickMs = 50;
 /** Marks the listeners of all copies of this package, which are not those of the application. */
 const ownKey = Symbol.for('socket.io-gossamer');
 
@@ -75,6 +73,7 @@ const facts = {
     return isClosingClients || facts.hasBusyClients || servingIntegrations().some(({ carriedCount }) => carriedCount > 0);
   },
   get hasBusyClients() { return countBusyClients() > 0; },
+  get mayHideWork() { return mayHideWork(); },
   get hasPollingClients() { return allSessions().some(({ isPolling }) => isPolling); },
   get listensForSigterm() { return hasListener('SIGTERM'); },
   get listensForSigint() { return hasListener('SIGINT'); },
@@ -149,7 +148,8 @@ function afterHandovers(done) {
 
 function closeClients() {
   const isSilent = !facts.listensForSigterm && !facts.listensForSigint;
-  for (const { drain } of servingIntegrations()) drain.closeClients(state.patienceMs, isSilent);
+  const leaverCountOf = (/** @type {number} */ clientCount) => state.leaverCount(clientCount, performance.now());
+  for (const { drain } of servingIntegrations()) drain.closeClients(leaverCountOf, state.patienceMs, isSilent);
 }
 
 /** @type {(effect: Effect) => unknown} */

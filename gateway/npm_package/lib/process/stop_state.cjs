@@ -8,9 +8,12 @@
 // Both finish the work that has begun within one deadline, and report what they cut.
 //
 // Pure: no socket, no timer, no clock. The caller feeds inputs, facts and the time in milliseconds, and applies the effects in
-// order. It feeds `tick` regularly while `isWaiting` is true.
+// order. It feeds `tick` every `tickMs` while `isWaiting` is true.
 'use strict';
 const timeouts = require('../base/timeouts.cjs');
+
+/** Node has no event for a connection that becomes idle, so a stopping worker looks this often. */
+const tickMs = 50;
 
 /**
  * @typedef {{ drainMs?: number, defaultDrainMs: number, spreadMs: number }} Order An order to retire.
@@ -27,6 +30,7 @@ const timeouts = require('../base/timeouts.cjs');
  * @property {boolean} hasRequests
  * @property {boolean} hasClients is true while a client is connected, has work, or passes through this process
  * @property {boolean} hasBusyClients is true while a client has work
+ * @property {boolean} mayHideWork is true for a while after a listener has returned no promise; see work.cjs
  * @property {boolean} hasPollingClients
  * @property {boolean} listensForSigterm is true if the application does
  * @property {boolean} listensForSigint
@@ -71,6 +75,17 @@ class StopState {
   /** How long the new events of a client may keep a stop from closing it. Its last work needs the rest of the time. */
   get patienceMs() {
     return Math.min(timeouts.busyClientMs, (this.plan?.stopMs ?? Infinity) / 4);
+  }
+
+  /**
+   * Says how many of the remaining clients the effect `closeClients` dismisses. They leave at the pace of a reload, but within a
+   * quarter of the time. The successors of a worker that makes way wait for its end, so its clients leave at once.
+   * @type {(clientCount: number, now: number) => number}
+   */
+  leaverCount(clientCount, now) {
+    const spreadMs = !this.plan || this.plan.ignoresListener ? 0 : this.plan.stopMs / 4;
+    const remainingMs = Math.max(tickMs, this.#finish.since + spreadMs - now);
+    return Math.ceil(Math.max(tickMs / timeouts.closeGapMs, clientCount * tickMs / remainingMs));
   }
 
   /** @type {(input: Input, facts: Facts, now: number) => Effect[]} */
@@ -124,7 +139,7 @@ class StopState {
         return ageMs < timeouts.keepAliveMs && facts.hasIdleConnections ? [] : this.#enter('working', now, 'closeIdle');
       case 'working': {
         const mayWait = now < this.#drainedAt + timeouts.lastRequestsMs || (!this.#endsKeys && now < this.deadline);
-        if (mayWait && (facts.hasRequests || facts.hasClients)) return [];
+        if (mayWait && (facts.hasRequests || facts.hasClients || (facts.mayHideWork && !this.#endsKeys))) return [];
         // The clients of the remaining keys would begin work until the exit, which would cut it.
         return this.#endsKeys ? this.#enter('pausing', now, 'pauseKeys') : this.#enter('retired', now, 'reportCuts', 'retired');
       }
@@ -180,7 +195,7 @@ class StopState {
       effects.push('leavePorts');
     }
     const mayGetRequests = now < finish.leftAt + (facts.hasIdleConnections ? timeouts.keepAliveMs : timeouts.firstRequestMs);
-    if (ageMs >= stopMs || !(servesClients || mayGetRequests || facts.hasRequests)) {
+    if (ageMs >= stopMs || !(servesClients || mayGetRequests || facts.hasRequests || facts.mayHideWork)) {
       return [...effects.slice(1), 'reportCuts', ...this.#deliver(facts)];
     }
     if (servesClients || mayGetRequests || finish.hasMovedSessions) return effects;
@@ -241,3 +256,4 @@ exports.awaitsChild = awaitsChild;
 exports.awaitsKeys = awaitsKeys;
 exports.childAfterClose = childAfterClose;
 exports.needsListener = needsListener;
+exports.tickMs = tickMs;

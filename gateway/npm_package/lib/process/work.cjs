@@ -1,18 +1,20 @@
 // Watches the work that this process does for its clients, so that a stop can wait for it. It drives work_ledger.cjs.
 //
-// Limits: a handler that neither returns a promise nor owes an ack counts as finished when it returns. A library's
-// promise may count as finished after `libraryPromiseMs`.
+// A listener that returns no promise may have begun *hidden work*, as when a framework calls the real handler. Hooks on all
+// promises would find that work, but slow the whole application. So only the time of the last such call is kept.
+//
+// Limits: a library's promise may count as finished after `libraryPromiseMs`.
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { clearInterval, setImmediate, setInterval } = require('node:timers');
 const { inspect, types: { isPromise } } = require('node:util');
 const { withoutContext } = require('../base/context.cjs');
-const { busyClientMs, pendingWorkMs } = require('../base/timeouts.cjs');
+const { busyClientMs, hiddenWorkMs, pendingWorkMs } = require('../base/timeouts.cjs');
 const { ClientWork } = require('./work_ledger.cjs');
 
 /**
  * @typedef {import('./work_ledger.cjs').Task} Task
- * @typedef {{ work?: Work | null }} Session The field is null until the session has work, and missing outside gossamer.
+ * @typedef {import('../engine/connection.cjs').Connection} Session
  */
 
 /** Frees the tasks that end without notice. A stop also sweeps at each of its steps. */
@@ -27,6 +29,7 @@ const activeWork = new Set();
 /** @type {NodeJS.Timeout | undefined} */
 let sweeper;
 let [skippedCount, cutCount, abandonedCount] = [0, 0, 0];
+let hiddenWorkAt = -Infinity;
 
 /** @param {any} promise Node has no other way to read a native one without marking a rejection as handled. */
 const isPending = (promise) =>
@@ -37,17 +40,20 @@ const isPending = (promise) =>
  * @param {any} result
  * @returns {result is Promise<unknown>}
  */
-const isWatchable = (result) =>
-  isPromise(result) || (typeof result?.isPending === 'function' && typeof result.then === 'function');
+const isWatchable = (result) => Boolean(result)
+  && (isPromise(result) || (typeof result.isPending === 'function' && typeof result.then === 'function'));
 
 class Work extends ClientWork {
   /** @type {(() => void) | undefined} closes a dismissed client */
   close;
+  /** @type {Session | undefined} is set only for a dismissed client, because it may keep a promise from being collected */
+  session;
   /** True if the client's `disconnect` handlers must not run. */
   isSilent = false;
   isActive = false;
   /** @type {Map<Task, Promise<unknown> | WeakRef<Promise<unknown>>>} A sweep weakens them, because some never settle. */
   #promises = new Map();
+  #isCheckingAcks = false;
 
   /** @type {(promise?: Promise<unknown>) => Task} */
   start(promise) {
@@ -66,7 +72,17 @@ class Work extends ClientWork {
 
   /** An event that Socket.IO has taken reaches its handler some ticks later, and may still begin a task. */
   closeSoon() {
-    setImmediate(() => this.mayClose && this.close?.());
+    setImmediate(() => this.mayClose && !this.#isCheckingAcks && this.#closeUnlessAsked());
+  }
+
+  #closeUnlessAsked() {
+    if (!this.beginAckWait(now())) return this.close?.();
+    this.#isCheckingAcks = true;
+    return this.session?.checkAcks((isOwed) => {
+      this.#isCheckingAcks = false;
+      this.noteAck(isOwed);
+      if (!isOwed && this.mayClose) this.close?.();
+    });
   }
 
   /**
@@ -129,8 +145,11 @@ const workHooks = {
     const task = work.start();
     return () => work.finish(task);
   },
-  noteResult(session, handler, result) {
-    if (!isWatchable(result)) return;
+  noteResult(session, handler, result, isConnect) {
+    if (!isWatchable(result)) {
+      if (!isConnect) hiddenWorkAt = now();
+      return;
+    }
     const work = workOf(session);
     const task = work.start(result);
     // Only the promise of an async function is known to have no other observer, which could handle its rejection.
@@ -140,11 +159,13 @@ const workHooks = {
 
 /**
  * Calls `close` at the client's next moment without work, and again at later ones until the client is closed or recalled.
+ * Repeat the call regularly, because only that notices the end of a wait for the client's acks.
  * @type {(session: Session, close: () => void, patienceMs?: number) => Work}
  */
 function dismiss(session, close, patienceMs = busyClientMs) {
   const work = workOf(session);
   work.close = close;
+  work.session = session;
   work.dismiss(patienceMs, now());
   if (work.mayClose) work.closeSoon();
   return work;
@@ -158,6 +179,7 @@ function noteCut({ work }) {
 }
 
 const countBusyClients = () => [...activeWork].filter(({ tasks }) => tasks.size > 0).length;
+const mayHideWork = () => now() < hiddenWorkAt + hiddenWorkMs;
 
 /** Counts, since the last call, the events that were left out, the clients that were closed with work, and the abandoned acks. */
 function takeLosses() {
@@ -169,6 +191,7 @@ function takeLosses() {
 exports.Work = Work;
 exports.countBusyClients = countBusyClients;
 exports.dismiss = dismiss;
+exports.mayHideWork = mayHideWork;
 exports.noteCut = noteCut;
 exports.sweepWork = sweepWork;
 exports.takeLosses = takeLosses;

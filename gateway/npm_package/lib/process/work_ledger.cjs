@@ -2,6 +2,7 @@
 //
 // A *task* is the promise of a handler, an ack that is owed, or an event in the middleware of `socket.use`. A *dismissed* client
 // is closed at its next moment without a task. Its events keep running, unless they alone keep that moment away for `patienceMs`.
+// An ack that the client owes the server delays the close too.
 //
 // Pure: no socket, no timer, no clock. Times are in milliseconds.
 'use strict';
@@ -16,6 +17,7 @@ const { owedAckMs } = require('../base/timeouts.cjs');
  * @property {number} patienceMs
  * @property {number} skipsAt From this time on, no event runs. It is infinite while a task from before the dismissal remains.
  * @property {boolean} hasSkipped Once an event has been left out, no later one may run.
+ * @property {boolean} [awaitsAck] is true while the client may owe the server an ack
  */
 
 class ClientWork {
@@ -60,6 +62,25 @@ class ClientWork {
     dismissal.skipsAt = Math.min(dismissal.skipsAt, now + dismissal.patienceMs);
   }
 
+  /** @param {Dismissal} dismissal */
+  #ackDeadlineOf({ at, patienceMs }) {
+    return at + Math.min(owedAckMs, 2 * patienceMs);
+  }
+
+  /** @type {(now: number) => boolean} Call it before a close. If it returns true, find out what `noteAck` needs instead. */
+  beginAckWait(now) {
+    const { dismissal } = this;
+    return dismissal !== undefined && (dismissal.awaitsAck = now < this.#ackDeadlineOf(dismissal));
+  }
+
+  /** @param {boolean} isOwed Such an ack may never come, so the client's events run as long as it is awaited. */
+  noteAck(isOwed) {
+    const { dismissal } = this;
+    if (!dismissal) return;
+    dismissal.awaitsAck = isOwed;
+    if (isOwed) dismissal.skipsAt = Math.max(dismissal.skipsAt, this.#ackDeadlineOf(dismissal));
+  }
+
   /** Takes a dismissal back. Returns false if that is too late, because an event has been left out. */
   recall() {
     if (!this.dismissal?.hasSkipped) this.dismissal = undefined;
@@ -73,9 +94,10 @@ class ClientWork {
    */
   admit(now) {
     const { dismissal } = this;
-    if (!dismissal || (this.tasks.size > 0 && !dismissal.hasSkipped && now < dismissal.skipsAt)) return 'run';
+    const isAwaited = this.tasks.size > 0 || dismissal?.awaitsAck;
+    if (!dismissal || (isAwaited && !dismissal.hasSkipped && now < dismissal.skipsAt)) return 'run';
     dismissal.hasSkipped = true;
-    return this.tasks.size > 0 ? 'skip' : 'late';
+    return isAwaited ? 'skip' : 'late';
   }
 }
 

@@ -6,8 +6,8 @@ const { setTimeout: delay } = require('node:timers/promises');
 const { guard } = require('../base/faults.cjs');
 const { stopAccepting } = require('../process/listeners.cjs');
 const { dismiss, noteCut, sweepWork } = require('../process/work.cjs');
-const { DrainState, stepMs, usualClientsPerMs } = require('./drain_state.cjs');
-const { spreadMs: usualSpreadMs } = require('../base/timeouts.cjs');
+const { DrainState, stepMs } = require('./drain_state.cjs');
+const { closeGapMs, spreadMs: usualSpreadMs } = require('../base/timeouts.cjs');
 
 /** @typedef {import('../engine/connection.cjs').Connection} Connection */
 
@@ -70,7 +70,7 @@ class Drain {
    */
   async retire(drainMs, workDeadline, spreadMsMin) {
     const { affinity } = this.#integration;
-    const spreadMs = spreadMsMin && Math.max(spreadMsMin, this.counts.clients / usualClientsPerMs);
+    const spreadMs = spreadMsMin && Math.max(spreadMsMin, this.counts.clients * closeGapMs);
     this.isRetiring = this.hasLeftPorts = true;
     const { state, end } = this.#begin(spreadMs);
     if (spreadMs === 0) state.limit(performance.now() + drainMs);
@@ -83,15 +83,22 @@ class Drain {
   }
 
   /**
-   * Dismisses all clients, with or without a key. Call it again for those that have come since.
+   * Dismisses the next clients, and must be called until none is left. Those with a key go last and together, because they would
+   * return to this worker until it has ended.
+   * @param {(clientCount: number) => number} leaverCountOf
    * @param {number} patienceMs
    * @param {boolean} isSilent keeps the `disconnect` handlers from running, as when a signal ends a plain process
    */
-  closeClients(patienceMs, isSilent) {
+  closeClients(leaverCountOf, patienceMs, isSilent) {
     const wasStopping = this.isStopping;
     this.isStopping = true;
     if (!wasStopping) this.#integration.reportReadiness();
-    for (const conn of this.#sessions) {
+    const sessions = this.#sessions;
+    const dependents = this.#integration.affinity?.dependents;
+    const keyless = sessions.filter((conn) => !this.#leavingClients.has(conn) && dependents?.isKeyless(conn) !== false);
+    const leaverCount = leaverCountOf(keyless.length);
+    for (const conn of leaverCount < keyless.length ? keyless.slice(0, leaverCount) : sessions) this.#leavingClients.add(conn);
+    for (const conn of sessions.filter((candidate) => this.#leavingClients.has(candidate))) {
       const work = dismiss(conn, () => {
         work.isSilent = isSilent;
         close(conn);
@@ -99,10 +106,14 @@ class Drain {
     }
   }
 
-  /** Hands the sessions over before the exit. The child would also free the keys, whose requests may still change their state. */
+  /**
+   * Hands the sessions over before the exit. The child would also free the keys, whose state the last work may still change. So a
+   * worker with keys lets their clients wait instead.
+   */
   moveSessions() {
     const { affinity, servingChild: child } = this.#integration;
-    if (child?.hasCluster && child.hasRecovery && !affinity?.keys.held.size) child.retire();
+    if (affinity?.keys.held.size) affinity.keys.close();
+    else if (child?.hasCluster && child.hasRecovery) child.retire();
   }
 
   get #sessions() {
@@ -181,7 +192,8 @@ class Drain {
       quietClients: leavers.filter(({ router }) => !router?.mayMakeKey(now)),
       busyClients: leavers.filter(({ router }) => router?.mayMakeKey(now)),
       leavingClients,
-      isNeeded: keys + clients > 0 || dependents.isNeededByPeer || hasUnansweredRequests,
+      isNeeded: keys + clients > 0 || dependents.isNeededByPeer || hasUnansweredRequests
+        || (this.isRetiring && dependents.hasIdleState),
     };
   }
 }

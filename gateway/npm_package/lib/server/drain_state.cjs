@@ -2,10 +2,8 @@
 //
 // Pure: no socket, no timer, no clock. The caller feeds what is left and the time in milliseconds, and dismisses the clients.
 'use strict';
-const { busyClientMs } = require('../base/timeouts.cjs');
+const { busyClientMs, closeGapMs } = require('../base/timeouts.cjs');
 
-/** Admitting clients at this rate costs a successor about a fifth of a core. It rises if the spread is too short for it. */
-const usualClientsPerMs = 0.1;
 /** Keeps the clients that leave from reconnecting in large bursts. */
 const stepMs = 100;
 /** Keeps a long drain cheap once only clients with keys are left. */
@@ -25,7 +23,8 @@ class DrainState {
   #keysDeadline = Infinity;
   #workDeadline = Infinity;
   #deadline = Infinity;
-  #clientsPerMs = usualClientsPerMs;
+  /** It rises if the spread is too short for it. */
+  #clientsPerMs = 1 / closeGapMs;
   /** @type {Map<Client, number>} */
   #busySince = new Map();
   /** @type {number | undefined} the time of the last step, if that has left quiet clients */
@@ -75,4 +74,3 @@ class DrainState {
 
 exports.DrainState = DrainState;
 exports.stepMs = stepMs;
-exports.usualClientsPerMs = usualClientsPerMs;

@@ -231,6 +231,12 @@ class Dependents {
     return [...keys.held.values()].filter((entry) => keys.isAttended(entry) && this.#isLive(entry)).length;
   }
 
+  /** True if state would end with this worker. A key stays without clients only until the rule `has` denies its state. */
+  get hasIdleState() {
+    const { keys, rules: { has, load } } = this.#affinity;
+    return has !== undefined && !load && keys.held.values().some(({ life }) => life.presumesState);
+  }
+
   /** The keys that have clients now, or may have state. */
   get endingKeys() {
     const { keys } = this.#affinity;
