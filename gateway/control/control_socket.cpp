@@ -111,6 +111,21 @@ void name_key_holder(const inventory& contents, const http::routed_request& requ
   });
 }
 
+void send_members(const node::cluster_view& view, const usages_by_id& usages, bool as_json,
+                  http::responder& response) {
+  std::vector<member> members;
+  member_hosts hosts{view.hosts};
+  for (const auto& peer : view.members) {
+    members.push_back(public_member(peer));
+    if (const auto host = node::host_in(peer.record.metadata); !host.empty())
+      hosts.names_by_id.emplace(members.back().id, host);
+  }
+  const drains_by_id drains = draining_workers::of_process().get();
+  if (as_json)
+    return response.json(members_json(members, drains, hosts, view.members_min, usages) + "\n");
+  response.send(members_table(members, std::chrono::system_clock::now(), drains, hosts, usages));
+}
+
 /// Declares that the hosts in the request's body have ended. Runs on: the service lane.
 void end_hosts(node::cluster_node& own_node, const logger& log, const http::routed_request& request,
                http::responder& response) {
@@ -198,6 +213,16 @@ control_socket::control_socket(lane_group& lanes, node::cluster_node& own_node,
   is_single_ = false;
   add_routes(network, latest_view);
   add_explanations(latest_view, servers);
+  routes_.get("/members", [latest_view, servers](const auto& request, auto& response) {
+    auto send = [view = latest_view(), as_json = request.query("json").has_value(),
+                 response](const usages_by_id& usages) mutable {
+      send_members(*view, usages, as_json, response);
+    };
+    const auto all_servers = servers();
+    if (all_servers.empty() || !all_servers.front().contents.application->ask_usages)
+      return send({});
+    all_servers.front().contents.application->ask_usages(std::move(send));
+  });
   routes_.post("/ended", [&own_node, &lanes](const auto& request, auto& response) {
     end_hosts(own_node, lanes.options().log, request, response);
   });
@@ -214,20 +239,6 @@ control_socket::control_socket(lane_group& lanes, node::cluster_node& own_node,
 control_socket::~control_socket() = default;
 
 void control_socket::add_routes(node::socket_network& network, const view_source& latest_view) {
-  routes_.get("/members", [latest_view](const auto& request, auto& response) {
-    const auto view = latest_view();
-    std::vector<member> members;
-    member_hosts hosts{view->hosts};
-    for (const auto& peer : view->members) {
-      members.push_back(public_member(peer));
-      if (const auto host = node::host_in(peer.record.metadata); !host.empty())
-        hosts.names_by_id.emplace(members.back().id, host);
-    }
-    const drains_by_id drains = draining_workers::of_process().get();
-    if (request.query("json"))
-      return response.json(members_json(members, drains, hosts, view->members_min) + "\n");
-    response.send(members_table(members, std::chrono::system_clock::now(), drains, hosts));
-  });
   routes_.get("/keys", [&network](const auto&, auto& response) {
     response.send(network.key_names() + "\n");
   });

@@ -12,8 +12,10 @@
 #include <boost/describe/class.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -57,6 +59,13 @@ BOOST_DESCRIBE_STRUCT(emit_request, (), (nsp, to, except, event, values))
 using emit_function =
     std::function<void(const emit_request&, std::function<void(outcome<std::size_t>)> done)>;
 
+/// Describes the process of a Node application, as opposed to its child.
+struct worker_usage {
+  std::uint64_t resident_bytes = 0;
+  std::optional<std::uint64_t> restart_count{};  // Only `gossamer run` counts the restarts.
+};
+using usages_by_id = std::map<std::string, worker_usage>;
+
 /// What a Node application adds to the server that runs as its child. Empty for all other servers.
 struct application_hooks {
   /// Names the application. The workers of a host that act as one server share the name.
@@ -66,6 +75,9 @@ struct application_hooks {
   /// `done` runs on a lane, and gets an empty name if nobody holds the key. Runs on: any thread.
   std::function<void(std::string key, std::function<void(std::string holder_name)> done)>
       find_key{};
+  /// Asks all workers for their usage, and leaves out those that do not answer in time.
+  /// Runs on: any thread.
+  std::function<void(std::function<void(const usages_by_id&)> done)> ask_usages{};
 };
 
 /// The functions through which commands reach one server of a node. Runs on: any thread.

@@ -33,10 +33,17 @@ std::string json_of(const std::vector<std::string>& names) {
   return fmt::format("[{}]", fmt::join(names | std::views::transform(in_quotes), ","));
 }
 
-std::string json_of(const member& peer, const drains_by_id& drains, const member_hosts& hosts) {
+std::string json_of(const member& peer, const drains_by_id& drains, const member_hosts& hosts,
+                    const usages_by_id& usages) {
   std::string optional_fields;
   if (const auto host = hosts.names_by_id.find(peer.id); host != hosts.names_by_id.end())
     optional_fields = R"(,"host":)" + in_quotes(host->second);
+  if (const auto entry = usages.find(peer.id); entry != usages.end()) {
+    const auto& [resident_bytes, restart_count] = entry->second;
+    optional_fields +=
+        fmt::format(R"(,"worker":{{"resident_bytes":{},"restarts":{}}})", resident_bytes,
+                    restart_count ? std::to_string(*restart_count) : "null");
+  }
   if (const drain_counts* const drain = drain_of(peer, drains)) {
     optional_fields += fmt::format(R"(,"draining":{{"keys":{},"clients":{}}})", drain->key_count,
                                    drain->client_count);
@@ -78,6 +85,14 @@ std::vector<std::string> row_of_member(const member& peer,
       is_self || (!is_alive && peer.queued_bytes == 0) ? "-" : bytes_text(peer.queued_bytes)};
 }
 
+void add_usage(std::vector<std::string>& row, const member& peer, const usages_by_id& usages) {
+  const auto entry = usages.find(peer.id);
+  if (entry == usages.end()) return row.resize(row.size() + 2, "-");
+  const auto& [resident_bytes, restart_count] = entry->second;
+  row.push_back(bytes_text(resident_bytes));
+  row.push_back(restart_count ? std::to_string(*restart_count) : "-");
+}
+
 void add_drain(std::vector<std::string>& row, const drain_counts* drain) {
   constexpr std::size_t state_column = 2;
   if (drain != nullptr) row[state_column] = "draining";
@@ -113,30 +128,33 @@ member public_member(const node::member_view& view) {
 }
 
 std::string members_json(std::span<const member> members, const drains_by_id& drains,
-                         const member_hosts& hosts, std::size_t members_min) {
+                         const member_hosts& hosts, std::size_t members_min,
+                         const usages_by_id& usages) {
   if (members.empty()) return R"({"self":null,"members":[]})";
   std::string list;
   for (const member& peer : members)
-    list += (list.empty() ? "" : ",") + json_of(peer, drains, hosts);
+    list += (list.empty() ? "" : ",") + json_of(peer, drains, hosts, usages);
   const quorum::verdict& votes = hosts.report.votes;
   const std::string hosts_field =
       fmt::format(R"(,"hosts":{{"voters":{},"missing":{},"side":"{}"}})",
                   json_of(votes.list.voters), json_of(hosts.report.missing), side_name(votes.side));
   return fmt::format(R"({{"self":{},"members":[{}],"members_min":{}{}}})",
-                     json_of(members.front(), drains, hosts), list, members_min,
+                     json_of(members.front(), drains, hosts, usages), list, members_min,
                      votes.has_votes ? hosts_field : "");
 }
 
 std::string members_table(std::span<const member> members,
                           std::chrono::system_clock::time_point now, const drains_by_id& drains,
-                          const member_hosts& hosts) {
+                          const member_hosts& hosts, const usages_by_id& usages) {
   std::vector<std::vector<std::string>> rows{
       {"NAME", "ADDRESS", "STATE", "SINCE", "VERSION", "ROUND TRIP", "LINK", "QUEUED"}};
+  if (!usages.empty()) rows.front().insert(rows.front().end(), {"MEMORY", "RESTARTS"});
   if (!drains.empty()) rows.front().insert(rows.front().end(), {"KEYS", "CLIENTS"});
   const std::string votes = votes_lines(hosts.report);
   if (!votes.empty()) rows.front().emplace_back("HOST");
   for (const member& peer : members) {
     rows.push_back(row_of_member(peer, now, &peer == &members.front()));
+    if (!usages.empty()) add_usage(rows.back(), peer, usages);
     if (!drains.empty()) add_drain(rows.back(), drain_of(peer, drains));
     if (votes.empty()) continue;
     const auto host = hosts.names_by_id.find(peer.id);

@@ -3,6 +3,7 @@
 // Pure.
 #pragma once
 
+#include "gateway/control/inventory.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/quorum/host_votes.hpp"
 
@@ -39,13 +40,16 @@ struct member_hosts {
 /// first member must be this node. Without votes, `hosts` is missing.
 [[nodiscard]] std::string members_json(std::span<const member> members,
                                        const drains_by_id& drains = {},
-                                       const member_hosts& hosts = {}, std::size_t members_min = 1);
+                                       const member_hosts& hosts = {}, std::size_t members_min = 1,
+                                       const usages_by_id& usages = {});
 
 /// Returns a line of headings, and then one line for each member. While a worker drains, the table
 /// also has the columns KEYS and CLIENTS. With `votes_lines`, it has those and the column HOST.
+/// Usages add MEMORY and RESTARTS.
 [[nodiscard]] std::string members_table(std::span<const member> members,
                                         std::chrono::system_clock::time_point now,
                                         const drains_by_id& drains = {},
-                                        const member_hosts& hosts = {});
+                                        const member_hosts& hosts = {},
+                                        const usages_by_id& usages = {});
 
 }  // namespace gossamer::control

@@ -33,7 +33,7 @@ it('run starts one worker unless a flag or a variable asks for more', () => {
 it('reload needs a unit for each duration but 0', () => {
   assert.deepEqual(['0', '5ms', '1.5s', '2m', '1h'].map((text) => parseReload(['--drain', text]).drainMs),
     [0, 5, 1500, 120_000, 3_600_000]);
-  for (const line of ['--drain', '--drain 5', '--drain=-1s', '--drain 597h', '--forc', 'a b']) {
+  for (const line of ['--drain', '--drain 5', '--drain=-1s', '--drain 597h', '--forc', 'a b', '--batch 0', '--workers 0']) {
     assert.throws(() => parseReload(line.split(' ')), Error, line);
   }
 });

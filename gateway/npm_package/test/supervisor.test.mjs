@@ -27,6 +27,7 @@ const reloading = [...started, ...forks(reload(), 3)];
 const reloaded = [...reloading, [pass(3), 'retire 1, retire 2, served']];
 const reloadedTwice = [...reloaded, ...forks(reload(), 5), [pass(3), 'retire 3, retire 4, served']];
 const stopping = [...started, [stop, 'stop 1 SIGTERM, stop 2 SIGTERM']];
+const firstBatch = [...started, [pass(1), ''], [reload({ batchSize: 1 }), 'fork 3'], [pass(3), 'retire 1']];
 const deaf = { isReady: false };
 const portless = { isReady: false, hasLostPort: true };
 const [twoPorts, bundled] = [both(1, { addresses: ['a', 'b'] }), { servers: 0, unserved: ['a'] }];
@@ -79,11 +80,24 @@ const cases = {
     [reload({ isForced: true }), 'retire 1 0, retire 2 0'], [end(1), ''], [end(2), 'fork 7']],
   'a reload waits while a generation closes its clients': [...reloadedTwice, [pass(1, both(3, { keys: 0 })), ''],
     [reload(), ''], [end(3, 4), 'fork 7']],
-  'a reload then ends the oldest generation without keys': [...reloadedTwice, [pass(11, both(3, { keys: 0 })), ''],
+  'a reload then ends the oldest generation without keys': [...reloadedTwice, [pass(21, both(3, { keys: 0 })), ''],
     [reload(), 'retire 3 0, retire 4 0'], [pass(1), ''], [end(3, 4), 'fork 7']],
   'an urgent fix needs no force': [...reloadedTwice, [reload({ drainMs: 0 }), 'retire 1 0, retire 2 0']],
   'an urgent fix ends all old code': [...reloaded, ...forks(reload({ drainMs: 0 }), 5),
     [pass(3), 'retire 1 0, retire 2 0, retire 3 0, retire 4 0, served']],
+  'a batch waits for the end of the old workers before it': [...firstBatch, [pass(30), ''], [end(1), 'fork 4'],
+    [pass(3), 'retire 2, served'], [reload({ batchSize: 1 }), ''], [end(2), 'fork 5']],
+  'a later batch that fails brings the old workers back': [...firstBatch, [end(1), 'fork 4'],
+    [crash(4), 'failed, retire 3, fork 5']],
+  'a batch takes the place of a crashed worker': [...started, [reload({ batchSize: 1 }), 'fork 3'], [pass(2), ''], [crash(1), ''],
+    [pass(0.25), 'fork 4'], [pass(3), 'retire 2, served']],
+  'the last old worker stays until the last batch': [...started, [reload({ batchSize: 2, range: { min: 3, max: 3 } }), 'fork 3'],
+    [pass(3), 'fork 4, retire 1'], [end(1), 'fork 5'], [pass(3), 'retire 2, served']],
+  'affinity refuses batches': [...started, [pass(1, { 1: { hasAffinity: true } }), ''], [reload({ batchSize: 1 }), 'failed']],
+  'a new number of workers stays': [...started, [reload({ range: { min: 1, max: 1 } }), 'fork 3'],
+    [pass(3), 'retire 1, retire 2, served'], [reload(), 'fork 4'], [pass(3), 'retire 3, served']],
+  'but not after a failure': [...started, [reload({ range: { min: 1, max: 1 } }), 'fork 3'], [crash(3), 'failed'],
+    ...forks(reload(), 4)],
   'a stop ends a reload': [...reloading, [stop, 'failed, stop 1 SIGTERM, stop 2 SIGTERM, stop 3 SIGTERM, stop 4 SIGTERM'],
     [reload(), 'failed'], [pass(3), ''], [end(1, 2, 3, 4), 'exit 0']],
   'a stop waits for keys, but not for ever for a listener': [...started, [crash(2), ''], [stop, 'stop 1 SIGTERM'], [stop, ''],
@@ -144,10 +158,11 @@ it('a generation has several workers only if its own first worker expects peers'
   assert.deepEqual(rows.map(([input]) => textOf(input(supervisor) ?? supervisor.advance(0))), rows.map(([, text]) => text));
 });
 
-it('a replacement and a successor get the slots of their predecessors', () => {
+it('a replacement and a successor get the slots of their predecessors, and only the first counts as a restart', () => {
   const supervisor = new Supervisor({ min: 2, max: 2 });
   const effects = [pass(3), crash(2), pass(3), reload(), pass(3)].flatMap((input) => input(supervisor) ?? []);
-  assert.deepEqual(effects.filter(({ type }) => type === 'fork').map(({ slot }) => slot), [0, 1, 1, 0, 1]);
+  assert.deepEqual(effects.filter(({ type }) => type === 'fork').map(({ slot, restartCount }) => [slot, restartCount]),
+    [[0, 0], [1, 0], [1, 1], [0, 0], [1, 0]]);
 });
 
 it('failing workers are replaced as long as the disk is full', () => {

@@ -6,7 +6,8 @@ target_link_libraries(gossamer_npm_child_formats PUBLIC gossamer_socketio)
 add_library(gossamer_npm_child STATIC app_cluster.cpp app_driver.cpp app_link.cpp app_sessions.cpp app_sockets.cpp child.cpp
   app_affinity.cpp front_sessions.cpp guest_sessions.cpp worker_channel.cpp worker_socket.cpp
   descriptor_exchange.cpp host_ops.cpp operator_events.cpp pipe_links.cpp redis_messages.cpp
-  passed_websockets.cpp piped_websockets.cpp relayed_requests.cpp room_reports.cpp session_gate.cpp worker_group.cpp)
+  passed_websockets.cpp piped_websockets.cpp relayed_requests.cpp room_reports.cpp session_gate.cpp worker_group.cpp
+  worker_usage.cpp)
 target_compile_options(gossamer_npm_child PRIVATE -Wall -Wextra -Wpedantic)
 target_link_libraries(gossamer_npm_child PUBLIC gossamer_npm_child_formats gossamer_affinity gossamer_config)
 

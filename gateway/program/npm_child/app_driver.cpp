@@ -9,6 +9,7 @@
 #include "gateway/ops/health.hpp"
 #include "gateway/ops/metrics.hpp"
 #include "gateway/program/npm_child/host_ops.hpp"
+#include "gateway/program/npm_child/worker_usage.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/node/node_metadata.hpp"
 #include "runtime/node/node_port.hpp"
@@ -75,6 +76,7 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
   membership_.set_serves_worker(serves_);
   if (!serves_) cluster_.end_all();
   if (serves_) core_.writer = this;
+  if (serves_) report_worker_usage(core_, inside);
   core_.on_missed_removals = [this, end_own_sessions = core_.on_missed_removals] {
     end_own_sessions();
     (void)home_.post([this] { sockets_.sessions().close_guests(); });

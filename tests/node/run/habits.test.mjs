@@ -1,6 +1,9 @@
 // What applications from pm2 and Heroku expect of `gossamer run`, and what `run` and `reload` report as served.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
+import { text as textOf } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { get, temporaryFolder } from '../../lib/launcher.mjs';
@@ -43,18 +46,35 @@ describe('success means that it serves', { concurrency: 3 }, () => {
     assert.match(await site.reload(), new RegExp(`^1 .*${problem.source}.*the old workers stay`));
   });
 
-  for (const [name, change] of [
-    ['another port', (port) => `server.listen(${port + 1}, '127.0.0.1')`],
-    ['a deleted socket', () => 'require("node:fs").rmSync("app.sock", { force: true }); server.listen("app.sock")'],
-  ]) {
-    it(`${name} fails the reload`, async (t) => {
-      const port = await freePorts(2);
-      const withSecond = (line) => source(1, `{ const server = require('node:http').createServer(); ${line}; }`);
-      const site = await new Site(t, { 'app.cjs': withSecond(change(port - 1)) }).run(oneWorker);
-      site.write(withSecond(change(port)));
-      assert.match(await site.reload(), new RegExp(`^1 .*do not answer at (127.0.0.1:${port}|app.sock), .* --force`));
-    });
-  }
+  it('another port fails the reload', async (t) => {
+    const port = await freePorts(2);
+    const withSecond = (number) => source(1, `require('node:http').createServer().listen(${number}, '127.0.0.1');`);
+    const site = await new Site(t, { 'app.cjs': withSecond(port) }).run(oneWorker);
+    site.write(withSecond(port + 1));
+    assert.match(await site.reload(), new RegExp(`^1 .*do not answer at 127.0.0.1:${port}, .* --force`));
+  });
+
+  it('a Unix socket that each worker removes at its start and its exit answers after any reload', async (t) => {
+    const withSocket = (version, statement = '') => source(version, `const fs = require('node:fs');
+      const remove = () => fs.rmSync('app.sock', { force: true });
+      process.on('SIGTERM', () => process.exit(remove()));
+      remove();
+      ${statement}
+      require('node:http').createServer((_, response) => response.end(String(version)))
+        .listen('app.sock', () => version === 1 && fs.chmodSync('app.sock', 0o666));`);
+    const site = await new Site(t, { 'app.cjs': withSocket(1) }).run(oneWorker);
+    const socketPath = `${site.folder}/app.sock`;
+    const answer = async () => textOf((await once(http.get({ socketPath, agent: false }), 'response'))[0]);
+    site.write(withSocket(2, 'process.exit(1);'));
+    assert.match(await site.reload(), /^1 .*the old workers stay/);
+    assert.equal(await answer(), '1');
+    site.write(withSocket(3));
+    assert.match(await site.reload('--workers', '2'), /^0 /);
+    await site.app.says('the old workers have ended');
+    assert.deepEqual([await answer(), fs.statSync(socketPath).mode & 0o777], ['3', 0o666]);
+    await site.app.end();
+    assert.deepEqual(fs.readdirSync(site.folder).filter((name) => name.includes('.sock')), []);
+  });
 
   it('with --wait-ready, each way of failing before ready keeps the old workers', async (t) => {
     const site = await new Site(t, { 'app.cjs': source(1, 'process.send("ready");') }).run(['--wait-ready', ...oneWorker]);

@@ -78,7 +78,7 @@ TABLE = {
     "gateway/program/backend": ("...", ("json", "openssl", "prometheus", "thread")),
     "gateway/program/config": ("...", ("json", "programs", "thread")),
     "gateway/program/supervisor": ("...", ("json", "programs", "thread")),
-    "gateway/program/npm_child": ("...", ("json", "thread")),
+    "gateway/program/npm_child": ("...", ("json", "prometheus", "thread")),
     "gateway/program/cli": ("...", ("json", "programs", "thread", "web")),
     "gateway/program": ("...", ("json", "programs", "thread")),
 }

@@ -15,12 +15,14 @@ Exit code 3 means that the stop has cut work.
   --stop-first        a reload stops the old workers before it starts new ones; connections wait meanwhile
   --app-instance      sets NODE_APP_INSTANCE to each worker's GOSSAMER_WORKER_SLOT, which counts from 0
   NODE_FLAGS          join each flag and its value, as in --max-old-space-size=512`,
-  reload: `Usage: gossamer reload [--drain DURATION] [--force] [SCRIPT | PID]
+  reload: `Usage: gossamer reload [FLAGS] [SCRIPT | PID]
 
 Replaces the workers of \`gossamer run\` with the code that is now on disk.
 
   --drain DURATION    how long all old workers may finish their work and their games, as 0, 90s, 10m or 2h;
                       the default is 60s, and with affinity drainMs or 1h
+  --workers N         changes the number of workers, also for later reloads; auto means one for each core
+  --batch N           replaces N workers at a time, and not all at once; this is refused with affinity
   --force             ends the oldest generation if two still have games, and accepts the loss of an address or a server
   SCRIPT, PID         chooses the \`run\`; the default is the one in this folder`,
 };
@@ -90,6 +92,11 @@ function parseWorkerCount(text = '') {
   throw new Error(`--workers needs auto, or a number from 1 to ${workersMax}`);
 }
 
+function parseBatchSize(text = '') {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new Error('--batch needs a number of workers, from 1 on');
+}
+
 function parseDuration(text = '') {
   const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
   const durationMs = text === '0' ? 0 : Math.round(Number(number) * unitsMs[unit]);
@@ -99,10 +106,17 @@ function parseDuration(text = '') {
 
 /** @type {(args: string[]) => import('./supervisor.cjs').Request & { target?: string }} */
 function parseReload(args) {
-  const { values: { drain, force }, positionals: [target, surplus] } =
-    parseArgs({ args, allowPositionals: true, options: { drain: { type: 'string' }, force: { type: 'boolean' } } });
+  const { values: { batch, drain, force, workers }, positionals: [target, surplus] } = parseArgs({
+    args, allowPositionals: true,
+    options: { batch: { type: 'string' }, drain: { type: 'string' }, force: { type: 'boolean' }, workers: { type: 'string' } },
+  });
   if (surplus !== undefined) throw new Error(`${surplus} is not expected; see --help`);
-  return { drainMs: drain === undefined ? undefined : parseDuration(drain), isForced: force, target };
+  return {
+    batchSize: batch === undefined ? undefined : parseBatchSize(batch),
+    drainMs: drain === undefined ? undefined : parseDuration(drain),
+    workerCount: workers === undefined ? undefined : parseWorkerCount(workers),
+    isForced: force, target,
+  };
 }
 
 module.exports = { hintsFor, parseReload, parseRun, usages };

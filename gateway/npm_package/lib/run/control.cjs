@@ -13,7 +13,8 @@ const { privateFolder } = require('../process/groups.cjs');
 
 /**
  * @typedef {import('./supervisor.cjs').Request} Request
- * @typedef {{ pid: number, script: string, folders: string[] }} Greeting
+ * @typedef {{ pid: number, script: string, folders: string[], takesCounts?: boolean }} Greeting
+ *   A `run` of release 0.8 lacks `takesCounts`, and would ignore a request's `batchSize` and `workerCount`.
  * @typedef {{ isDone: boolean, text: string, hasCutWork?: boolean }} Answer
  */
 
@@ -87,6 +88,9 @@ async function reload({ target, ...request }) {
     if (matches.length !== 1) {
       const list = primaries.map(({ pid, script, folders }) => `\n  ${pid}  ${path.resolve(folders[0], script)}`).join('');
       throw new Error(`${matches.length} applications match ${target ?? 'this folder'}. Name a process id or a script:${list}`);
+    }
+    if ((request.batchSize || request.workerCount) && !matches[0].takesCounts) {
+      throw new Error('this `gossamer run` is too old for --batch and --workers, and a reload does not replace it. Restart it');
     }
     matches[0].socket.write(lineOf({ type: 'reload', ...request }));
     const answer = await readMessage(matches[0].socket);

@@ -9,6 +9,7 @@
  * @property {boolean} [isReady] The worker listens, and its children have joined the others.
  * @property {boolean} [isSignalled] The application's listeners have got a signal to stop.
  * @property {boolean} [expectsPeers] The application has affinity or a cluster, and so is meant for several workers.
+ * @property {boolean} [hasAffinity]
  * @property {boolean} [hasDebugger]
  * @property {boolean} [hasCalledListen]
  * @property {boolean} [hasLostPort] The worker has closed all its ports, or those of a Socket.IO server.

@@ -11,6 +11,7 @@ const { HeldPorts } = require('./held_ports.cjs');
 const { unservedText } = require('./losses.cjs');
 const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
+const { keepSocketFiles, restoreSocketFiles } = require('./socket_files.cjs');
 const { Supervisor } = require('./supervisor.cjs');
 const { closeSurplusConnections, closeUnansweredConnections } = require('./unanswered_connections.cjs');
 const { explainCount, workerRange } = require('./worker_count.cjs');
@@ -54,20 +55,21 @@ class Primary {
   #folder;
   #supervisor;
   #heldPorts;
-  #isAlone;
-  #workerRange;
 
   /** @param {ReturnType<typeof import('./arguments.cjs').parseRun>} options */
   constructor(options) {
     this.#options = options;
     this.#folder = workingFolder(options.script);
-    const range = workerRange(this.#obstacle ? { workerCount: 1 } : options, usableCores(), process.env);
-    this.#supervisor = new Supervisor(range, { ...options, isDiskFull });
-    this.#isAlone = range.min === 1;
-    this.#workerRange = range;
+    this.#supervisor = new Supervisor(this.#rangeOf(options), { ...options, isDiskFull });
     closeSurplusConnections();
+    keepSocketFiles(log);
     this.#heldPorts = options.stopsFirst ? new HeldPorts() : undefined;
     if (options.stopsFirst) cluster.schedulingPolicy = cluster.SCHED_RR;
+  }
+
+  /** @param {{ workerCount?: number | 'auto' }} options */
+  #rangeOf(options) {
+    return workerRange(this.#obstacle ? { workerCount: 1 } : options, usableCores(), process.env);
   }
 
   start() {
@@ -85,7 +87,9 @@ class Primary {
       });
     }
     const folders = () => [this.#folder, ...[...this.#locations.values()].map(({ cwd }) => cwd)];
-    listenForReloads(() => ({ pid: process.pid, script: this.#options.script, folders: folders() }), (request, answer) => {
+    const greet = () => ({ pid: process.pid, script: this.#options.script, folders: folders(), takesCounts: true });
+    listenForReloads(greet, (request, answer) => {
+      if (request.workerCount) request.range = this.#rangeOf(request);
       this.#answers.set(request, answer);
       supervisor.reload(request);
       this.#step();
@@ -115,7 +119,7 @@ class Primary {
       case 'retire':
         return worker && send(worker, { type: 'retire', drainMs: effect.drainMs, defaultDrainMs: keysDrainMs, spreadMs });
       case 'makeWay':
-        if (worker) this.#sendPlan(worker, true, effect.drainMs);
+        if (worker) this.#sendPlan(worker, { ignoresListener: true }, effect.drainMs);
         return this.#apply({ type: 'stop', id: effect.id, signal: 'SIGTERM' });
       case 'holdPorts': return this.#heldPorts?.hold();
       case 'releasePorts': return this.#heldPorts?.release();
@@ -124,6 +128,7 @@ class Primary {
       case 'log': return log(effect.id ? `worker ${worker?.pid ?? 'without a process'} ${effect.text}` : effect.text);
       case 'served': {
         const { request, hasCutWork } = effect;
+        this.#options.workerCount = request.workerCount ?? this.#options.workerCount;
         const lines = [...this.#explainNewCount(), ...this.#describeWorkers()];
         if (hasCutWork) lines.push('the old workers have cut work to make way; see the log of `gossamer run`');
         lines.forEach(log);
@@ -139,10 +144,9 @@ class Primary {
     }
   }
 
-  /** @type {(worker: ChildProcess, ignoresListener: boolean, drainMs?: number) => void} */
-  #sendPlan(worker, ignoresListener, drainMs) {
-    const plan = { stopMs: drainMs ?? this.#options.stopMs ?? stopMs, ignoresListener, isAlone: this.#isAlone };
-    send(worker, { type: 'plan', plan });
+  /** @type {(worker: ChildProcess, terms: { ignoresListener: boolean, isAlone?: boolean }, drainMs?: number) => void} */
+  #sendPlan(worker, terms, drainMs) {
+    send(worker, { type: 'plan', plan: { stopMs: drainMs ?? this.#options.stopMs ?? stopMs, ...terms } });
   }
 
   /** The number of workers is known only when they serve, and a reload can change it. */
@@ -188,8 +192,8 @@ class Primary {
     log('the application sets @socket.io/cluster-adapter, so its events do not reach the clients of other workers. Remove it');
   }
 
-  /** @param {{ id: number, generation: number, slot: number }} effect */
-  #fork({ id, generation, slot }) {
+  /** @param {import('./supervisor.cjs').Fork} effect */
+  #fork({ id, generation, slot, restartCount, range }) {
     let output = '';
     // The worker's last messages are read first.
     const onEnd = (/** @type {string} */ cause) => setImmediate(() => {
@@ -200,14 +204,16 @@ class Primary {
     try {
       cluster.setupPrimary(this.#settingsFor(generation));
       // The first worker may stay the only one.
-      const env = { GOSSAMER_WORKER_SLOT: slot, GOSSAMER_INTERNAL_MEMORY_SHARES: this.#workerRange[slot === 0 ? 'min' : 'max'],
-        ...this.#options.setsAppInstance && { NODE_APP_INSTANCE: slot } };
+      const env = { GOSSAMER_WORKER_SLOT: slot, GOSSAMER_INTERNAL_MEMORY_SHARES: range[slot === 0 ? 'min' : 'max'],
+        GOSSAMER_INTERNAL_RESTARTS: restartCount, ...this.#options.setsAppInstance && { NODE_APP_INSTANCE: slot } };
       /** @type {ChildProcess} */
       const worker = cluster.fork(env).on('error', ({ message }) => worker.pid || onEnd(message)).process;
       if (!worker.pid) return;
       this.#processes.set(id, worker.once('exit', (code, signal) => onEnd(signal ?? `code ${code}`)));
       closeUnansweredConnections(worker.once('disconnect', () => this.#supervisor.onDisconnect(id)));
-      this.#sendPlan(worker, false);
+      // The answer to `listen` must find the file, because many applications then change its mode.
+      worker.prependListener('internalMessage', ({ act }) => act === 'queryServer' && restoreSocketFiles());
+      this.#sendPlan(worker, { ignoresListener: false, isAlone: range.min === 1 });
       worker.on('message', (message) => (message === 'ready' ? this.#supervisor.onReady(id) : this.#noteClusterAdapter(message)));
       this.#supervisor.onStatus(id, { hasDebugger: this.#options.flags.some((flag) => /^--inspect-(brk|wait)/.test(flag)) });
       receive(worker, (message) => {

@@ -41,9 +41,10 @@ function statusOf(isSignalled) {
   const ports = listeningServers().length;
   const hasLostPort = (hasListened && ports === 0) || listeners.hasLeft
     || servingIntegrations().some(({ lifetime }) => lifetime.hasLostPort);
+  const hasAffinity = servingIntegrations().some(({ affinity }) => affinity);
   return {
     isReady: ports > 0 && !hasLostPort && (isReady || !serverCount), isSignalled, hasCalledListen, hasLostPort,
-    expectsPeers: expectsPeers(process.env) || servingIntegrations().some(({ affinity }) => affinity),
+    expectsPeers: expectsPeers(process.env) || hasAffinity, hasAffinity,
     hasDebugger: process.features.inspector && require('node:inspector').url() !== undefined,
     exitCode: Number(process.exitCode ?? 0), addresses: listeners.addresses, unserved: unservedAddresses(),
     ports, servers: serverCount, keys, clients,

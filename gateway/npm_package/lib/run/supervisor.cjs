@@ -3,14 +3,16 @@
 // Pure: the caller feeds events and time, and applies the effects that `advance` returns.
 'use strict';
 const {
-  busyClientMs, hangMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, stuckMs, trialMs,
+  busyClientMs, hangMs, hiddenWorkMs, missingPortMs, repeatedSignalMs, spreadMs, startMsMax, stuckMs, trialMs,
 } = require('../base/timeouts.cjs');
 const { cleanCodes, lossCode } = require('../process/exit_code.cjs');
 const { addressLossOf, serverLossOf, startedServerLossOf } = require('./losses.cjs');
 
 /**
  * @typedef {import('./messages.cjs').Status} Status
- * @typedef {{ drainMs?: number, isForced?: boolean }} Request A request for a reload.
+ * @typedef {{ min: number, max: number }} Range A generation has `max` workers only if its first one expects peers.
+ * @typedef {{ drainMs?: number, isForced?: boolean, batchSize?: number, workerCount?: number | 'auto', range?: Range }} Request
+ *   A request for a reload. The primary derives its `range` from its `workerCount`.
  * @typedef {object} Worker
  * @property {number} id
  * @property {number} generation
@@ -19,6 +21,7 @@ const { addressLossOf, serverLossOf, startedServerLossOf } = require('./losses.c
  * @property {number} since when it got this state
  * @property {number} heardAt
  * @property {number} crashCount how many of its predecessors have crashed in a row
+ * @property {number} restartCount how many predecessors it has in its generation
  * @property {Status} status
  * @property {number} [readyAt]
  * @property {boolean} [hasSentReady]
@@ -29,10 +32,14 @@ const { addressLossOf, serverLossOf, startedServerLossOf } = require('./losses.c
  * @typedef {object} Start
  * @property {number} generation
  * @property {Request} request
+ * @property {Range} range
  * @property {number} workerCount
  * @property {number} forkedCount
+ * @property {number} batchEnd the first slot that must wait for a later batch
+ * @property {number} vacantCount the first slots, whose old workers have been told to end
  * @property {Status[]} oldStatuses what the workers that it replaces have served
- * @typedef {{ type: 'fork', id: number, generation: number, slot: number } | { type: 'retire', id: number, drainMs?: number }
+ * @typedef {{ type: 'fork', id: number, generation: number, slot: number, restartCount: number, range: Range }} Fork
+ * @typedef {Fork | { type: 'retire', id: number, drainMs?: number }
  *   | { type: 'stop' | 'signal', id: number, signal: NodeJS.Signals } | { type: 'log', id?: number, text: string }
  *   | { type: 'makeWay', id: number, drainMs?: number } | { type: 'holdPorts' | 'releasePorts' }
  *   | { type: 'served', request: Request, hasCutWork: boolean } | { type: 'exit', code: number }
@@ -47,6 +54,7 @@ const crashesMax = 5;
 const oldGenerationsMax = 2;
 /** A longer pause between two steps means that the machine or the process group was suspended. */
 const stepMsMax = 2000;
+const batchAdvice = ' A reload doubles the workers. If that has passed a limit, such as that of a database, add --batch 1.';
 
 class Supervisor {
   /** @type {Map<number, Worker>} */
@@ -63,7 +71,7 @@ class Supervisor {
   #nextRequest;
   /** @type {WeakSet<Request>} the reloads that have waited for the end of a worker which has cut work */
   #cuttingRequests = new WeakSet();
-  /** @type {{ at: number, slot: number, crashCount: number }[]} */
+  /** @type {{ at: number, slot: number, crashCount: number, restartCount: number }[]} */
   #restarts = [];
   /** @type {{ at: number, code: number } | undefined} */
   #stop;
@@ -76,7 +84,7 @@ class Supervisor {
   #options;
 
   /**
-   * @param {{ min: number, max: number }} workerRange A generation has `max` workers only if its first one expects peers.
+   * @param {Range} workerRange
    * @param {{ waitsForReady?: boolean, stopsFirst?: boolean, isDiskFull?: () => boolean }} [options] While the disk is full,
    *   workers are replaced however often they fail, because they may start once there is room.
    */
@@ -95,7 +103,14 @@ class Supervisor {
   reload(request) {
     if (this.#stop) this.#refuse(request, 'the application is stopping');
     else if (this.#nextRequest) this.#refuse(request, 'another reload is already waiting');
+    else if (request.batchSize && this.#batchObstacle) this.#refuse(request, `--batch does not work with ${this.#batchObstacle}`);
     else this.#nextRequest = request;
+  }
+
+  get #batchObstacle() {
+    if (this.#options.stopsFirst) return '--stop-first, which never doubles the workers';
+    const hasAffinity = this.workersIn('starting', 'serving').some(({ status }) => status.hasAffinity);
+    return hasAffinity ? 'affinity, because each batch would wait for its games, or give them to old workers' : '';
   }
 
   /** @param {NodeJS.Signals} signal */
@@ -124,7 +139,7 @@ class Supervisor {
     worker.portLostAt = status.hasLostPort ? worker.portLostAt ?? this.#now : undefined;
     worker.status = status;
     worker.heardAt = this.#now;
-    if (status.expectsPeers && worker.generation === this.#start?.generation) this.#start.workerCount = this.#workerRange.max;
+    if (status.expectsPeers && worker.generation === this.#start?.generation) this.#start.workerCount = this.#start.range.max;
     const isTried = this.#now - (worker.readyAt ?? Infinity) >= trialMs;
     if (worker.state !== 'starting' || !isTried || (this.#options.waitsForReady && !worker.hasSentReady)) return;
     this.#enter(worker, 'serving');
@@ -157,7 +172,8 @@ class Supervisor {
     } else if (this.generation === 0) {
       this.#giveUp(text);
     } else if (worker.generation === this.#start?.generation) {
-      this.#failStart(this.#start, `a new worker ${text}`, output);
+      const mayNeedBatches = this.#start.forkedCount > 1 && !this.#start.request.batchSize && !this.#batchObstacle;
+      this.#failStart(this.#start, `a new worker ${text}`, output, mayNeedBatches ? batchAdvice : '');
     } else {
       this.#replace(worker, text);
     }
@@ -207,7 +223,7 @@ class Supervisor {
   /** With `stopsFirst`, a replacement waits for the end of each worker that it could get in the way of. */
   #restart() {
     if (this.#options.stopsFirst && (this.#start || this.workersIn('retiring', 'stopping').length > 0)) return;
-    for (const { at, slot, crashCount } of this.#restarts) if (at <= this.#now) this.#fork(this.generation, slot, crashCount);
+    for (const restart of this.#restarts) if (restart.at <= this.#now) this.#fork(this.generation, this.#workerRange, restart);
     this.#restarts = this.#restarts.filter(({ at }) => at > this.#now);
   }
 
@@ -250,7 +266,7 @@ class Supervisor {
     const isHopeless = worker.state === 'starting' && crashCount > crashesMax && !this.#start && !this.#options.isDiskFull?.();
     if (isHopeless && this.workersIn('serving', 'retiring').length === 0) return this.#giveUp(text);
     const delayMs = Math.min(restartMsMin * 2 ** (crashCount - 1), restartMsMax);
-    this.#restarts.push({ at: this.#now + delayMs, slot: worker.slot, crashCount });
+    this.#restarts.push({ at: this.#now + delayMs, slot: worker.slot, crashCount, restartCount: worker.restartCount + 1 });
     this.#effects.push({ type: 'log', id: worker.id, text: `${text}, and is replaced in ${delayMs / 1000} s` });
   }
 
@@ -262,7 +278,7 @@ class Supervisor {
 
   /**
    * The ranges of ports cover three generations, so one of two old ones must end before a fourth starts. A generation without
-   * keys first gets the time to close its clients.
+   * keys first gets the time to close its clients, and to finish their hidden work.
    * @param {Request} request
    */
   #tryReload(request) {
@@ -275,7 +291,7 @@ class Supervisor {
     const isEnding = (/** @type {Worker[]} */ workers) => workers.every((one) => one.skipsDraining || one.status.isSignalled);
     if (generations.filter((workers) => !isEnding(workers)).length < oldGenerationsMax) return;
     const keyless = generations.find((workers) => !workers.some(({ status }) => status.keys));
-    if (keyless?.some(({ since }) => this.#now - since < spreadMs + busyClientMs)) return;
+    if (keyless?.some(({ since }) => this.#now - since < spreadMs + busyClientMs + hiddenWorkMs)) return;
     const endingWorkers = keyless ?? (request.isForced || request.drainMs === 0 ? generations[0] : undefined);
     if (endingWorkers) {
       this.#effects.push({ type: 'log', text: 'an old generation ends now, to make way for the next reload' });
@@ -290,9 +306,13 @@ class Supervisor {
   #beginStart(request) {
     const statuses = this.workersIn('serving').map(({ status }) => status).filter(({ isReady }) => isReady);
     const oldStatuses = statuses.length > 0 ? statuses : this.#firstStatuses;
-    const workerCount = this.#workerRange.min;
-    this.#start = { generation: ++this.#lastGeneration, request, workerCount, forkedCount: 0, oldStatuses };
-    if (!this.#options.stopsFirst || this.generation === 0) return;
+    const range = request.range ?? this.#workerRange;
+    const vacantCount = this.#options.stopsFirst ? this.workerCount : 0;
+    this.#start = {
+      generation: ++this.#lastGeneration, request, range, workerCount: range.min, forkedCount: 0,
+      batchEnd: request.batchSize ?? Infinity, vacantCount, oldStatuses,
+    };
+    if (vacantCount === 0) return;
     this.#effects.push({ type: 'holdPorts' });
     for (const worker of this.workers.values()) {
       this.#enter(worker, 'stopping');
@@ -309,22 +329,25 @@ class Supervisor {
   #continueStart(start) {
     const [first] = this.#workersOf(start.generation);
     if (!first && this.#options.stopsFirst && this.workers.size > 0) return;
-    const count = first?.status.hasCalledListen || first?.status.ports ? start.workerCount : 1;
-    while (start.forkedCount < count) this.#fork(start.generation, start.forkedCount++, 0);
+    if (start.request.batchSize && this.workersIn('retiring').length > 0) return;
+    const count = first?.status.hasCalledListen || first?.status.ports ? Math.min(start.workerCount, start.batchEnd) : 1;
+    while (start.forkedCount < count) this.#fork(start.generation, start.range, { slot: start.forkedCount++ });
   }
 
   /** @param {Start} start */
   #finishStart(start) {
     const { generation, request, workerCount, oldStatuses } = start;
     const workers = this.#workersOf(generation);
-    if (workers.filter(({ state }) => state === 'serving').length < workerCount) return;
+    if (workers.filter(({ state }) => state === 'serving').length < Math.min(workerCount, start.batchEnd)) return;
     const statuses = workers.map(({ status }) => status);
     const omission = addressLossOf(oldStatuses, statuses) || startedServerLossOf(this.#firstStatuses, statuses);
     if (omission && workers.some(({ since }) => this.#now - since < missingPortMs - trialMs)) return;
     const loss = request.isForced ? '' : omission || serverLossOf(oldStatuses, statuses);
     if (loss && !this.#options.stopsFirst) return this.#failStart(start, loss, undefined, ' If you mean that, add --force.');
+    if (start.batchEnd < workerCount) return this.#finishBatch(start);
     this.generation = generation;
     this.workerCount = workerCount;
+    this.#workerRange = start.range;
     this.#firstStatuses = statuses;
     this.#start = undefined;
     this.#restarts = [];
@@ -337,26 +360,39 @@ class Supervisor {
     else this.#effects.push({ type: 'served', request, hasCutWork: this.#cuttingRequests.has(request) });
   }
 
+  /** @param {Start} start The last old worker stays until the end, so that it keeps the ports open after a failure. */
+  #finishBatch(start) {
+    const { batchSize = Infinity, drainMs } = start.request;
+    start.vacantCount = Math.min(start.batchEnd, this.workerCount - 1);
+    start.batchEnd += batchSize;
+    this.#restarts = this.#restarts.filter(({ slot }) => slot >= start.vacantCount);
+    for (const worker of this.workersIn('starting', 'serving')) {
+      if (worker.generation !== start.generation && worker.slot < start.vacantCount) this.#retire(worker, drainMs);
+    }
+  }
+
   /** @type {(start: Start, cause: string, output?: string, advice?: string) => void} */
-  #failStart({ generation, request }, cause, output, advice = '') {
+  #failStart({ generation, request, vacantCount }, cause, output, advice = '') {
     if (this.generation === 0) return this.#giveUp(cause.replace('a new worker ', ''));
     const { stopsFirst } = this.#options;
-    const outcome = stopsFirst ? '. The old workers have stopped, so their files are started again' : ', so the old workers stay';
+    const outcome = vacantCount === 0 ? ', so the old workers stay'
+      : `. ${stopsFirst ? 'The' : `${vacantCount} of the`} old workers have stopped, so their files are started again`;
     this.#refuse(request, `${cause}${outcome}${advice && '.'}${advice}`, output);
     this.#start = undefined;
     for (const worker of this.#workersOf(generation)) this.#retire(worker, stopsFirst ? 0 : undefined);
-    if (stopsFirst) this.#restarts = Array.from({ length: this.workerCount }, (_, slot) => ({ at: 0, slot, crashCount: 0 }));
+    this.#restarts = this.#restarts.filter(({ slot }) => slot >= vacantCount);
+    for (let slot = 0; slot < vacantCount; slot++) this.#restarts.push({ at: 0, slot, crashCount: 0, restartCount: 0 });
   }
 
   #releasePorts() {
     if (this.#options.stopsFirst) this.#effects.push({ type: 'releasePorts' });
   }
 
-  /** @type {(generation: number, slot: number, crashCount: number) => void} */
-  #fork(generation, slot, crashCount) {
+  /** @type {(generation: number, range: Range, place: Pick<Worker, 'slot'> & Partial<Worker>) => void} */
+  #fork(generation, range, { slot, crashCount = 0, restartCount = 0 }) {
     const [id, now] = [++this.#lastId, this.#now];
-    this.workers.set(id, { id, generation, slot, crashCount, state: 'starting', since: now, heardAt: now, status: {} });
-    this.#effects.push({ type: 'fork', id, generation, slot });
+    this.workers.set(id, { id, generation, slot, crashCount, restartCount, state: 'starting', since: now, heardAt: now, status: {} });
+    this.#effects.push({ type: 'fork', id, generation, slot, restartCount, range });
   }
 
   /** @type {(worker: Worker, drainMs?: number) => void} */
