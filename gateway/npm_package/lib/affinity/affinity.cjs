@@ -5,7 +5,7 @@ const { randomUUID } = require('node:crypto');
 const { setImmediate } = require('node:timers');
 const { performance } = require('node:perf_hooks');
 const { guard, unguarded } = require('../base/faults.cjs');
-const { patchForAffinity, wrap } = require('../base/internals.cjs');
+const { patchForAffinity } = require('../base/internals.cjs');
 const { read } = require('../child/from_child.cjs');
 const { fromChild } = require('../child/messages.cjs');
 const { delayStops } = require('../process/shutdown.cjs');
@@ -15,7 +15,6 @@ const { currentCause } = require('./sockets/causes.cjs');
 const { CommandLog } = require('./sockets/command_log.cjs');
 const { Closing } = require('./stop/closing.cjs');
 const { Collisions } = require('./sockets/collisions.cjs');
-const { DelayedClose } = require('./stop/delayed_close.cjs');
 const { Dependents } = require('./stop/dependents.cjs');
 const { Entrance, hasRules } = require('./requests/entrance.cjs');
 const { Handover } = require('./stop/handover.cjs');
@@ -86,7 +85,6 @@ class Affinity {
   #entrances = [];
   /** @type {WeakSet<import('./keys/keys.cjs').HeldKey>} the keys of whose use the child has heard */
   #confirmedEntries = new WeakSet();
-  #delayedClose = new DelayedClose();
   #integration;
   #onLoss;
 
@@ -113,7 +111,6 @@ class Affinity {
     this.workers.handlers.set('kick', (note) => onKick(this, note));
     this.workers.handlers.set('kicked', (note) => onKicked(this, note));
     for (const [engine, server] of lifetime.engines) this.serve(engine, server);
-    wrap(io, 'close', (_, close, args) => this.#delayedClose.after(this.handover.beforeStop(), () => close.apply(io, args)));
     delayStops();
   }
 
@@ -146,23 +143,7 @@ class Affinity {
     engine.prependListener('connection', (/** @type {Connection} */ conn) =>
       guard(conn, () => conn.router ?? this.addRouter(entrance, conn)));
     if (this.keys.isStopping && (!server || server.listening)) this.closing.cancel(); // No event `listening` will follow.
-    if (!server) return;
-    wrap(server, 'close', (_, close, args) => {
-      const isLast = engines.values().every((other) => other === server || (other && !other.listening));
-      if (isLast && engines.has(engine) && !this.closing.engine) this.handover.beforeStop();
-      entrance.onServerClose();
-      return close.apply(server, args);
-    });
-    this.#delayedClose.watch(server);
-    wrap(server, 'emit', (_, emit, args) => {
-      if (args[0] === 'listening' && this.keys.isStopping) this.closing.cancel();
-      if (args[0] !== 'close') return emit.apply(server, args);
-      const emitClose = () => callApplication(() => emit.apply(server, args));
-      // The event `close` ends the child, so it waits for the handover.
-      if (this.handover.running) this.handover.running.then(emitClose);
-      else emitClose();
-      return true;
-    });
+    if (server) this.closing.watch(entrance, server);
   }
 
   /** True while a closed server needs its child for a handover, or for requests, which may be forwarded or make keys. */

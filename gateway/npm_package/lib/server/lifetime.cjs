@@ -17,7 +17,7 @@ const { Receipts } = require('./receipts.cjs');
 const { RedisSubscription } = require('../adapter/redis_subscription.cjs');
 const { flagsOf } = require('../child/settings.cjs');
 const { addChild, isEnding, removeChild } = require('../process/shutdown.cjs');
-const { listeners } = require('../process/stop.cjs');
+const { listeners, servingIntegrations } = require('../process/stop.cjs');
 const { refuseSetting, warn, warnOnce, withCode } = require('../base/warnings.cjs');
 
 /**
@@ -41,9 +41,6 @@ const unheardWaitMs = 10_000;
 
 /** @type {Set<Lifetime>} the servers that have emitted, and have never had an engine or a child */
 const unheardServers = new Set();
-
-/** @type {Map<Lifetime, () => void>} the closed servers whose children still serve, each with the function that ends this */
-const delayedCloses = new Map();
 
 function warnOfUnheard() {
   process.off('exit', warnOfUnheard);
@@ -136,22 +133,18 @@ class Lifetime {
     this.#noteUse();
   }
 
-  /** @param {(() => void) | undefined} finish calls `close`. It is missing when the delay has ended. */
-  noteDelayedClose(finish) {
-    if (finish) delayedCloses.set(this, finish);
-    else delayedCloses.delete(this);
-  }
-
   /**
    * Ends the delayed closes that would obstruct a new engine. Another server must give up its name, and this server keeps its
    * child only if the path and the options stay.
    * @param {Engine} engine
    */
   makeWayFor({ opts }) {
-    for (const [lifetime, finish] of delayedCloses) {
-      const [{ opts: formerOptions }] = lifetime.engines.keys();
+    for (const { affinity, lifetime } of servingIntegrations()) {
+      const formerOptions = affinity?.closing.engine?.opts;
+      if (!formerOptions) continue;
       const hasSamePath = formerOptions.path === opts.path;
-      if (lifetime === this ? !hasSamePath || String(flagsOf(formerOptions)) !== String(flagsOf(opts)) : hasSamePath) finish();
+      const hasSameFlags = String(flagsOf(formerOptions)) === String(flagsOf(opts));
+      if (lifetime === this ? !hasSamePath || !hasSameFlags : hasSamePath) affinity?.closing.finish();
     }
   }
 

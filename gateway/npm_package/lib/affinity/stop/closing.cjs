@@ -1,11 +1,16 @@
-// Keeps the child of a closed server serving while the server has keys or requests.
+// Takes a server with rules through `io.close()` and `server.close()`, and back when it listens again. A process can close each
+// of its servers alone, and several times, so these steps are apart from its one stop in process/stop_state.cjs.
+//
+//     hand the keys over, or drain ──> close the server ──> keep the remaining keys and requests ──> end the engine
 //
 // Many applications write their cached documents between `io.close()` and their exit. Another worker that took the keys earlier
 // would load stale copies. So the closed server keeps its keys, and their traffic waits at the fronts.
 'use strict';
-const { clearTimeout, setTimeout } = require('node:timers');
+const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
 const { childAfterClose } = require('../../process/stop_state.cjs');
 const { pauseAfterWork } = require('./key_work.cjs');
+const { callApplication } = require('../keys/keys.cjs');
+const { wrap } = require('../../base/internals.cjs');
 const { warn } = require('../../base/warnings.cjs');
 const { closedKeysMs } = require('../../base/timeouts.cjs');
 
@@ -16,6 +21,8 @@ class Closing {
   #timer;
   /** @type {import('../keys/keys.cjs').HeldKey[]} */
   #pausedEntries = [];
+  /** The number of calls of `io.close()` that have been delayed and have not finished. */
+  #delayedCount = 0;
   #affinity;
   #lifetime;
 
@@ -26,6 +33,47 @@ class Closing {
   constructor(affinity, lifetime) {
     this.#affinity = affinity;
     this.#lifetime = lifetime;
+    wrap(affinity.io, 'close', (_, close, args) => {
+      const delay = affinity.handover.beforeStop();
+      if (!delay) return close.apply(affinity.io, args);
+      this.#delayedCount++;
+      return delay.then(() => close.apply(affinity.io, args)).finally(() => this.#delayedCount--);
+    });
+  }
+
+  /**
+   * The server accepts connections while `io.close()` is delayed. An application that closes its connections together with that
+   * call expects that none remains, so those calls are repeated when the server stops listening.
+   * @type {(entrance: import('../requests/entrance.cjs').Entrance, server: import('node:net').Server) => void}
+   */
+  watch(entrance, server) {
+    const [{ handover, keys }, { engines }] = [this.#affinity, this.#lifetime];
+    /** @type {Set<Function>} */
+    const calledMethods = new Set();
+    for (const name of ['closeAllConnections', 'closeIdleConnections'].filter((candidate) => candidate in server)) {
+      wrap(server, name, (_, method, args) => {
+        if (server.listening) calledMethods.add(method);
+        setImmediate(() => this.#delayedCount > 0 || calledMethods.delete(method));
+        return method.apply(server, args);
+      });
+    }
+    wrap(server, 'close', (_, close, args) => {
+      const isLast = engines.values().every((other) => other === server || (other && !other.listening));
+      if (isLast && engines.has(entrance.engine) && !this.engine) handover.beforeStop();
+      entrance.onServerClose();
+      const result = close.apply(server, args);
+      for (const method of calledMethods) if (calledMethods.delete(method)) method.call(server);
+      return result;
+    });
+    wrap(server, 'emit', (_, emit, args) => {
+      if (args[0] === 'listening' && keys.isStopping) this.cancel();
+      if (args[0] !== 'close') return emit.apply(server, args);
+      const emitClose = () => callApplication(() => emit.apply(server, args));
+      // The event `close` ends the child, so it waits for the handover.
+      if (handover.running) handover.running.then(emitClose);
+      else emitClose();
+      return true;
+    });
   }
 
   /** Lets the keys that a retirement has left begin no more work. Resolves when their work has ended, or has had its time. */
@@ -53,7 +101,6 @@ class Closing {
       for (const entry of this.#pausedEntries.splice(0)) keys.endPause(entry); // Their traffic now waits at the fronts.
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#freeKeys(), closedKeysMs).unref();
-      this.#lifetime.noteDelayedClose(() => this.finish());
     }
     this.check();
   }
@@ -85,7 +132,6 @@ class Closing {
     const { engine } = this;
     if (!engine) return;
     this.engine = undefined;
-    this.#lifetime.noteDelayedClose(undefined);
     this.#lifetime.close(engine);
   }
 
@@ -93,7 +139,6 @@ class Closing {
   cancel() {
     clearTimeout(this.#timer);
     this.engine = this.#timer = undefined;
-    this.#lifetime.noteDelayedClose(undefined);
     this.#affinity.drain.cancel();
     this.#affinity.keys.resume();
   }
