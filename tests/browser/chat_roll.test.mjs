@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import path from 'node:path';
 import { it } from 'node:test';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { releasedProgram } from '../cluster/roll_release.mjs';
@@ -15,10 +14,10 @@ import { clientDir, isOnline, openChat, root, shows, showsMessages, submit } fro
 
 it('old and new pages talk before and after a roll, and keep their messages', async (t) => {
   const [folder, ports, complaints] = [temporaryFolder(), await freePorts(2), []];
-  const link = `${folder}/gossamer`;
-  fs.symlinkSync(path.resolve(releasedProgram('gossamer')), link);
+  const installed = `${folder}/gossamer`;
+  fs.copyFileSync(releasedProgram('gossamer'), installed);
   const fleet = await Fleet.start(2, [`--node-ports=${ports}`, '--drain-time=0'], ['--connection-state-recovery',
-    `--client-dir=${clientDir}`, `--web-dir=${root}examples/chat/web`, `--store=sqlite:${folder}/chat.db`], {}, link);
+    `--client-dir=${clientDir}`, `--web-dir=${root}examples/chat/web`, `--store=sqlite:${folder}/chat.db`], {}, installed);
   const browser = await launch();
   t.after(async () => {
     await browser.close();
@@ -44,16 +43,16 @@ it('old and new pages talk before and after a roll, and keep their messages', as
   }
 
   await talk();
-  fs.rmSync(link);
-  fs.symlinkSync(path.resolve(program), link);
+  fs.copyFileSync(program, `${installed}.new`);
+  fs.renameSync(`${installed}.new`, installed);
   await fleet.roll();
-  assert.deepEqual(fleet.pids().map((pid) => fs.realpathSync(`/proc/${pid}/exe`)), Array(2).fill(fs.realpathSync(program)));
+  assert.deepEqual(fleet.pids().map((pid) => fs.statSync(`/proc/${pid}/exe`).ino), Array(2).fill(fs.statSync(installed).ino));
   await talk();
 
   // A new tab knows no session, so only the stored key tells it which messages are its own.
   await pages[1].close();
   await shows(pages[0], '#people .name', ['Old']);
-  pages[1] = await enter(newContext, 0, 'New');
+  pages[1] = await enter(newContext, 1, 'New');
   await pages[0].reload();
   for (const [i, page] of pages.entries()) {
     await shows(page, '.changeable .bubble', [said[i], said[i + 2]]);
