@@ -25,6 +25,11 @@ gossamer_test_options(jobs_node)
 gossamer_suite(nemesis_jobs COMMAND node jobs.mjs replacement power_loss partition --jobs 1
   ENVIRONMENT JOBS_NODE=$<TARGET_FILE:jobs_node> TIER extended LABEL cluster PROCESSORS 4)
 gossamer_threads(nemesis_jobs)
+set(voters ${program} JOBS_NODE=$<TARGET_FILE:jobs_node>)
+gossamer_suite(nemesis_votes COMMAND node votes.mjs restart_in_partition tie_of_two freeze no_operator --jobs 2
+  ENVIRONMENT ${voters} TIER extended LABEL cluster PROCESSORS 4)
+gossamer_threads(nemesis_votes)
+gossamer_long(nemesis_votes PART nemesis COMMAND node votes.mjs {filter} --jobs 2 ENVIRONMENT ${voters})
 gossamer_long(nemesis_jobs PART nemesis COMMAND node jobs.mjs {filter} --jobs 2 ENVIRONMENT JOBS_NODE=$<TARGET_FILE:jobs_node>)
 
 if(NOT TARGET documents)

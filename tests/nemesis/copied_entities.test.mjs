@@ -2,7 +2,7 @@
 import { emptyHistory } from './checker/history.mjs';
 import {
   all, brokenLink, crash, cut, declareCases, doubleCrash, ends, fourBoots, grows, linkBreaks, logs, longAgo, nextCrash,
-  nothingLogged, oneHost, pause, readyAgain, stop, tangle,
+  oneHost, pause, readyAgain, stop, tangle,
 } from './lib/made_up.mjs';
 
 const callOf = (boot, sentAt, fields) => ({ app: 'copied', key: 'doc', boot, sentAt, answeredAt: sentAt + 10, ...fields });
@@ -32,21 +32,16 @@ const reads = (time, ...lines) => (history) => history.calls.push(callOf('n2.1',
 const rival = (history) => history.calls.push(callOf('n2.1', 12_000, { line: 'rival', position: 2 }));
 const rivalWins = all(cut, rival, keeps('old', 'rival'));
 const loneSideLoses = all(cut, changes(1, { boot: 'n2.1' }), changes(2, { boot: 'n2.1' }), keeps('old'), counts(2));
-const quorum = (history) => { history.quorum = 3; };
+const shortHold = (history) => { history.hold_ms = 5000; };
 const twoStop = all(stop, ends(3, 13_000, false));
 const noTimer = keeps('old', 'new');
-const unreachable = logs('n2.1', 'entities doc: 128 shards have no reachable copy', 9000);
-/** Kills these nodes, and starts their next boots. */
-const replaces = (...indexes) => (history) => indexes.forEach((index) => {
-  const boot = fourBoots()[index];
-  ends(index, 13_000, true)(history);
-  history.boots.push({ ...boot, id: `${boot.slot}.2`, startedAt: 13_500, readyAt: 18_500 });
-});
+const waits = logs('n1.1', 'cluster: run `gossamer ended` if they are off', 25_000);
+const lateError = all(fails('entity_unavailable'), changes(2, { sentAt: 30_000, answeredAt: 30_010 }), noTimer);
 
 const harmless = {
   'a stop': stop, 'a join': grows, 'a crash': crash, 'a pause': pause, 'two crashes': all(doubleCrash, restored),
   'the death of a host': all(doubleCrash, oneHost(0, 3)), 'a crash after a restart': all(doubleCrash, readyAgain(14_000)),
-  'a broken link': brokenLink, 'a partition with a quorum': all(cut, quorum), 'several cuts with a quorum': all(tangle, quorum),
+  'a broken link': brokenLink, 'a partition': cut, 'several cuts': tangle,
 };
 const inEach = (what, change) =>
   Object.fromEntries(Object.entries(harmless).map(([name, fault]) => [`${what} in ${name}`, [fault, change]]));
@@ -54,20 +49,14 @@ const inEach = (what, change) =>
 declareCases(flawless, {
   ...inEach('no loss', all()),
   'a loss in a double crash': [doubleCrash, keeps(), reads(16_000)],
-  'a loss after a restart without the quorum': [quorum, doubleCrash, readyAgain(14_000, { lackedQuorum: true }), keeps()],
-  'a loss that the old node logs, while new nodes have a quorum': [quorum, cut, replaces(0, 1, 3), unreachable, keeps()],
-  'the loss of the changes of a side that crashes': [loneSideLoses, counts(0), ends(2, 15_000, true)],
-  'a refusal on a side below the quorum': [quorum, cut, fails('entity_unavailable'), changes(2, { boot: 'n2.1' }), noTimer],
-  'a read before a node has noticed that it lacks the quorum': [quorum, cut, reads(6000, 'old')],
-  'a refusal after stops below the quorum': [quorum, twoStop, fails('entity_unavailable'), noTimer],
+  'a refusal on the smaller side': [cut, fails('entity_unavailable'), changes(2, { boot: 'n2.1' }), noTimer],
+  'a read before the lease has ended': [cut, reads(6000, 'old')],
+  'a refusal of nodes that wait for a crashed host': [crash, waits, lateError],
   'a count in a double crash': [doubleCrash, counts(1)],
-  'a count of changes that were not answered': [rivalWins, counts(3)],
+  'a loss and a higher count after the hold': [rivalWins, shortHold, counts(3)],
   'a timeout before a broken link is relayed': [brokenLink, fails('outcome_unknown')],
   'no answer from a paused node': [pause, fails('no_answer'), changes(2, { boot: 'n2.1' })],
   'an error at a node that starts': [grows, fails('outcome_unknown'), changes(2, { boot: 'n3.1', sentAt: 6500 })],
-  'counted changes that give way to a rival': [rivalWins, counts(2)],
-  'counted changes of a side without a copy': [loneSideLoses, reads(9000), reads(30_000, 'old')],
-  'a counted loss among several cuts': [tangle, keeps('old'), counts(1)],
   'an unknown outcome that was applied': [crash, fails('outcome_unknown')],
   'a refusal in a pause': [pause, fails('entity_unavailable'), noTimer],
   'no answer from a node that closes its clients at a gap': [
@@ -77,16 +66,11 @@ declareCases(flawless, {
   'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { boot: 'n0.1' })],
 }, {
   lostChanges: {
-    'a loss among several cuts that no node counts': [tangle, keeps('old')],
+    'a counted loss among several cuts': [tangle, keeps('old'), counts(1)],
+    'counted changes that give way to a rival': [rivalWins, counts(2)],
+    'the loss of the changes of a side that crashes': [loneSideLoses, counts(0), ends(2, 15_000, true)],
     'a loss that a new node does not log': [crash, nextCrash, readyAgain(16_000), keeps()],
-    'a loss without a rival, although only one host is cut off': [loneSideLoses, oneHost(0, 1, 3)],
-    'a rival that wins despite a quorum': [quorum, rivalWins, changes(3, { position: undefined, error: 'outcome_unknown' })],
-    'a loss long after several cuts': [tangle, longAgo, keeps('old')],
-    'a loss in cuts in which no member was down': [tangle, nothingLogged, keeps('old')],
     'a loss in a double crash that no node logs': [crash, nextCrash, keeps()],
-    'a loss that no node logs, while new nodes have a quorum': [quorum, cut, replaces(0, 1, 3), keeps()],
-    'a loss without emptied shards, although the new nodes need an old one': [quorum, cut, replaces(0, 3), unreachable, keeps()],
-    'a loss without emptied shards, although the old node needs no quorum': [cut, replaces(0, 1, 3), unreachable, keeps()],
     'a loss long after a double crash': [doubleCrash, changes(2, { sentAt: 35_000, answeredAt: 35_010 }), noTimer],
     ...inEach('a lost append', keeps('old', 'timed')),
     ...inEach('a lost timer', noTimer),
@@ -94,18 +78,15 @@ declareCases(flawless, {
     'a lost line of an earlier round': [(history) => { history.rounds[1].documents = documentsOf(['old', 'new']); }],
     'a lost line from before the cuts': [tangle, keeps()],
     'a lost timer from before the cuts': [tangle, changes(2, { sentAt: 3000, answeredAt: 3010 }), noTimer],
-    'a loss of the large side without a rival': [cut, keeps('old'), counts(2)],
-    'a loss of a lone holder without a rival': [loneSideLoses, reads(9000, 'old')],
   },
-  miscountedChanges: { ...inEach('a false count', counts(1)), 'too low a count': [rivalWins, counts(1)] },
+  miscountedChanges: inEach('a false count', counts(1)),
   minorityAnswers: {
-    'a change that a minority confirms': [quorum, cut, changes(1, { boot: 'n2.1' })],
-    'a read that a minority answers': [quorum, cut, reads(9500, 'old')],
+    'a change that a minority confirms': [cut, changes(1, { boot: 'n2.1', sentAt: 17_500, answeredAt: 17_510 })],
+    'a read that a minority answers': [cut, reads(17_500, 'old', 'new')],
   },
   failedCalls: {
     'an error behind a link that is relayed': [linkBreaks(1900), fails('outcome_unknown'), changes(2, { sentAt: 13_000 })],
-    'an error in a stop that leaves the quorum': [quorum, stop, fails('outcome_unknown')],
-    'an error in two stops without a quorum': [twoStop, fails('outcome_unknown')],
+    'an error in two stops': [twoStop, fails('outcome_unknown')],
     'an error long after a cut': [cut, longAgo, fails('outcome_unknown')],
     'an error before a crash': [nextCrash, fails('outcome_unknown')],
     'an error long after a crash': [crash, fails('outcome_unknown'), changes(2, { sentAt: 30_000, answeredAt: 30_010 })],

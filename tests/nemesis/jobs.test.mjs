@@ -7,11 +7,13 @@ const judge = (parts) => violationsIn({ instances: [], calls: [], handled: [], l
 const call = (kind, id, more) => ({ kind, id, sender: 1, from: 10, to: 20, ...more });
 const fault = (kind) => [{ kind, from: 5, to: 50 }];
 
-it('excuses an overlap only by a partition or a freeze', () => {
+it('excuses an overlap only by a freeze, after which the old instance handles nothing', () => {
   const instances = [{ fence: '1', from: 0, to: 30 }, { fence: '2', from: 20 }];
   assert.match(judge({ instances, faults: fault('roll') }), /overlaps/);
   assert.match(judge({ instances, faults: fault('kill') }), /overlaps/);
+  assert.match(judge({ instances, faults: fault('partition') }), /overlaps/);
   assert.equal(judge({ instances, faults: fault('freeze') }), '');
+  assert.match(judge({ instances: [{ ...instances[0], handledAt: 25 }, instances[1]], faults: fault('freeze') }), /overlaps/);
 });
 
 it('demands a higher fence within 15 s of a death', () => {

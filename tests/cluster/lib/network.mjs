@@ -35,13 +35,13 @@ export class Network {
 
   /**
    * Drops the packets between `side`, a node or several, and each of `others`. With `tcpOnly`, membership still works.
-   * With `rejects`, each TCP packet gets a reset, as if the other process had ended.
+   * With `rejects`, each TCP packet gets a reset, as if the other process had ended. With `isOneWay`, packets to `side` arrive.
    */
-  cut(side, others, { tcpOnly = false, rejects = false } = {}) {
+  cut(side, others, { tcpOnly = false, rejects = false, isOneWay = false } = {}) {
     const verdicts = rejects ? ['tcp flags & rst == rst accept', 'meta l4proto tcp reject with tcp reset', 'drop']
       : [tcpOnly ? 'meta l4proto tcp drop' : 'drop'];
     const [here, there] = [[side].flat(), others].map((nodes) => `{ ${nodes.map(({ host }) => host).join(', ')} }`);
-    const matches = [`ip saddr ${here} ip daddr ${there}`, `ip saddr ${there} ip daddr ${here}`];
+    const matches = [`ip saddr ${here} ip daddr ${there}`, ...isOneWay ? [] : [`ip saddr ${there} ip daddr ${here}`]];
     this.#setRules('input', verdicts.flatMap((verdict) => matches.map((match) => `${match} ${verdict}`)));
   }
 

@@ -1,7 +1,7 @@
 // The promises of docs/entities.md. A document is a list of unique lines, and an append answers with its line's position.
 import { unless } from './excuses.mjs';
 import { mayBeStalled, soleFault } from './forks.mjs';
-import { seconds } from './history.mjs';
+import { seconds, waitLine } from './history.mjs';
 
 const notApplied = ['entity_unavailable', 'lane_full', 'server_stopped'];
 const holds = (lines, append) => lines[append.position - 1] === append.line;
@@ -60,16 +60,7 @@ export function* staleCopies(timeline) {
   }
 }
 
-/** Whether a node has ended in a partition, and neither its next boot nor the end of its hold has told the other side yet. */
-function hasSideEnded(timeline, round, time) {
-  return round.ended.some((boot) => {
-    const next = round.started.find(({ slot, startedAt }) => slot === boot.slot && startedAt > boot.endingAt);
-    const knownAt = next ? timeline.dueAt(next.readyAt) + timeline.reunion_ms : timeline.endKnownAt(boot);
-    return timeline.maySplit('store', boot.endingAt) && boot.endingAt < time && time < knownAt;
-  });
-}
-
-/** While the cluster is in one piece, a read shows every call that was answered before it. */
+/** A read shows every call that was answered before it. */
 export function* staleReads(timeline) {
   for (const round of timeline.rounds) {
     for (const app of ['store', 'memory', 'copied']) {
@@ -82,9 +73,7 @@ export function* staleReads(timeline) {
           // `destroyedEntities` and `lostChanges` judge the loss itself.
           lostCall: app !== 'store' &&
             lacking.every((append) => isLost(round, append) && isDisturbed(timeline, app, append.sentAt, answeredAt)),
-          split: timeline.maySplit(app, sentAt, answeredAt),
-          sideEnded: app === 'store' && hasSideEnded(timeline, round, sentAt) &&
-            lacking.every((append) => timeline.maySplit(app, append.sentAt, append.answeredAt)),
+          holdEnded: app !== 'store' && timeline.mayOutlastHold(round),
         }, `${boot} read ${app} ${key} at ${seconds(sentAt)} without the line of ${seconds(lacking.at(-1).answeredAt)}`);
       }
     }
@@ -107,19 +96,16 @@ function allowancesOf(timeline, round) {
   return [...ends, ...starts].sort((one, other) => one.until - other.until);
 }
 
-/**
- * Without a store, a merge drops only calls from during the split, because the oldest changed copy wins. Any other call can only
- * be lost with a node that ends, or on its way to a node that starts amid faults.
- */
+/** Within the hold, a call can only be lost with a node that ends, or on its way to a node that starts amid faults. */
 export function* destroyedEntities(timeline) {
   for (const round of audited(timeline)) {
     const [lost, allowances] = [lostAppends(timeline, round), allowancesOf(timeline, round)];
     for (const key of new Set(lost.map((append) => append.key))) {
-      const last = lost.findLast((one) => one.key === key && !timeline.maySplit('memory', one.sentAt, one.answeredAt));
-      const allowance = last && allowances.find(({ count, until }) => count > 0 && last.sentAt < until);
+      const last = lost.findLast((one) => one.key === key);
+      const allowance = allowances.find(({ count, until }) => count > 0 && last.sentAt < until);
       if (allowance) allowance.count--;
-      yield unless({ split: !last, ...allowance && { [allowance.excuse]: true } },
-        `${round.name} destroyed ${key} with its line of ${seconds(last?.answeredAt)}, beyond what ended or moved`);
+      yield unless({ ...allowance && { [allowance.excuse]: true }, holdEnded: timeline.mayOutlastHold(round) },
+        `${round.name} destroyed ${key} with its line of ${seconds(last.answeredAt)}, beyond what ended or moved`);
     }
   }
 }
@@ -143,6 +129,20 @@ function closedAtGap(timeline, { app, boot, sentAt, answeredAt }) {
     .some((line) => line.boot === boot && hasCause(line.at));
 }
 
+/**
+ * Whether a node has ended abruptly, and no next boot has proved that yet. The others then wait if it has had the only copies, or
+ * if they have logged that they lack a majority without it.
+ */
+function awaitsHost(timeline, { app, sentAt, answeredAt }) {
+  const absent = timeline.boots.filter((boot) => {
+    const next = timeline.boots.find(({ slot, startedAt }) => slot === boot.slot && startedAt > boot.endingAt);
+    const knownAt = next ? timeline.dueAt(next.readyAt ?? Infinity) + timeline.reunion_ms : timeline.endKnownAt(boot);
+    return boot.endingAt < answeredAt && sentAt < knownAt && timeline.endedAbruptly(boot);
+  });
+  const copyCount = { memory: 1, copied: 2, store: Infinity }[app];
+  return absent.length >= copyCount || absent.some(({ endingAt }) => timeline.logged(app, waitLine, endingAt, answeredAt).length > 0);
+}
+
 /** A call at a ready node succeeds, also while other nodes join or stop in good order. */
 export function* failedCalls(timeline) {
   for (const call of timeline.calls.filter(({ error }) => error)) {
@@ -154,8 +154,7 @@ export function* failedCalls(timeline) {
       ...['entity_unavailable', 'outcome_unknown'].includes(error) && {
         ...mayBeStalled(timeline, app, sentAt, answeredAt),
         crash: timeline.crashed(app, sentAt, answeredAt).length > 0,
-        belowQuorum: app === 'copied' && timeline.roundAt(sentAt).ended.length > 0 &&
-          timeline.serving(sentAt - timeline.quorum_ms, answeredAt).length < timeline.quorum,
+        absentHost: awaitsHost(timeline, call),
       },
     }, `the ${op} (${app} ${key}, from ${boot} at ${seconds(sentAt)}) failed with ${error}`);
   }

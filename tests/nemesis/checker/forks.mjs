@@ -6,7 +6,7 @@ import { overlaps } from './timeline.mjs';
 export const soleFault = ({ faults, started, ended }) =>
   (faults.length === 1 && started.length + ended.length === 0 ? faults[0] : null);
 
-/** Whether a shard may have had two owners between these times. A node that was only paused has answered nothing alone. */
+/** Whether a shard of logs may have had two owners between these times. A node that was only paused has answered nothing alone. */
 export const mayFork = (timeline, app, from, to) =>
   soleFault(timeline.roundAt(from))?.kind !== 'pause' && timeline.maySplit(app, from, to);
 
@@ -28,21 +28,10 @@ function takesCopies(timeline, app, boot) {
 /** Whether the metrics, or the readiness of the slot's next boot, have shown all copies between the boot's end and `time`. */
 function isRestored(timeline, app, { slot, endingAt }, time) {
   const hasCopies = (next) => next.slot === slot && !timeline.isUnsettled(next.startedAt, next.readyAt) &&
-    !(app === 'copied' && next.lackedQuorum) && !timeline.hasLogged(next, app, /this node starts although/);
+    !timeline.hasLogged(next, app, /this node starts although/);
   const measured = app === 'copied' ? timeline.entityRestorations : timeline.restorations;
   return [...measured, ...timeline.boots.filter(hasCopies).map(({ readyAt }) => readyAt)]
     .some((at) => endingAt < at && at < time);
-}
-
-/**
- * Whether new nodes may have had a quorum before they met the remaining ones, which lacked it and so took over nothing. The new
- * nodes then take their empty shards for those of a new cluster. If a node remains, it must log the shards that it cannot reach.
- */
-function mayBeginAnew(timeline, app, round) {
-  const newcomers = round.started.filter(({ startedAt, readyAt }) => timeline.isUnsettled(startedAt, readyAt));
-  const remaining = timeline.serving(round.from, Math.max(...newcomers.map(({ readyAt }) => readyAt)));
-  return app === 'copied' && newcomers.length >= timeline.quorum && remaining.length < timeline.quorum &&
-    (remaining.length === 0 || timeline.logged(app, /shards have no reachable copy/, round.from, round.to).length > 0);
 }
 
 /**
@@ -54,7 +43,7 @@ export function hasDoubleCrash(timeline, app, round, matters = () => true) {
   const interrupts = (second, first) => first.host !== second.host &&
     overlaps(timeline.takeoverOf(app, first), second.endingAt) && !isRestored(timeline, app, first, second.endingAt);
   const isLogged = (line) => timeline.logged(app, line, round.from, round.to).length > 0;
-  return ([emptiedLine, lossLine].some(isLogged) || mayBeginAnew(timeline, app, round)) &&
+  return [emptiedLine, lossLine].some(isLogged) &&
     ends.some((end) => ends.some((first) => interrupts(end, first)) && matters(timeline.takeoverOf(app, end)));
 }
 

@@ -28,8 +28,6 @@ export function emptyHistory(slowness = 1) {
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
-    /** The `cluster_members_min` that the entities with copies need, or 0 if they need no quorum. */
-    quorum: 0,
     /** The `descriptorCount` and `memory_bytes` that each node may have, and the `disk_bytes` of all. Each may be absent. */
     limits: {},
     /** The slot whose backend runs under `gossamer cluster`, or whose application runs under `gossamer run`. */
@@ -38,7 +36,7 @@ export function emptyHistory(slowness = 1) {
     // For rooms with history, a round also has `entriesLostBefore`, `logs: { reads, lost, at }` and perhaps `branches`.
     // `reads` has { logs, incomplete } for each boot, and `branches` has the same for each side of a partition.
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, entitiesAfter, lostBefore, lostAfter, documents, presence }
-    boots: [], // { id, slot, host, isSeed, startedAt, readyAt, lackedQuorum, endingAt, endedAt, killed, unplugged }
+    boots: [], // { id, slot, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed, unplugged }
     faults: [], // { kind, side, others, from, to }
     // A target is { boot, app, limits, visits, probes }, where `limits` are those that the kernel shows. lib/crowds.mjs describes
     // the visits. A probe is { status, answersCommands, descriptorCount, at }. `socketCount` counts the removed Unix sockets.
@@ -81,6 +79,8 @@ export function emptyHistory(slowness = 1) {
   };
 }
 
+/** A node that lacks a majority names the operator's command, in its log and its readiness. */
+export const waitLine = /gossamer ended/;
 export const lossLine = /this stop loses the last copies of/;
 
 export const seconds = (time) => `${(time / 1000).toFixed(3)} s`;

@@ -128,6 +128,11 @@ export class Timeline {
     });
   }
 
+  /** Whether the faults of the round have kept some nodes apart for longer than the hold. */
+  mayOutlastHold(round) {
+    return this.outages(round.from, round.to).some(({ from }) => endOf(this.#outages, from) - from > this.hold_ms);
+  }
+
   /** The periods in which shards may have waited for a link or a member, if they overlap these times. */
   stalls(from, to) {
     return [...this.#outages, ...this.#searches].map((one) => this.#withReunion(one)).filter((one) => overlaps(one, from, to));

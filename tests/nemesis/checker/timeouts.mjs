@@ -19,6 +19,8 @@ const timeouts = {
   relay_ms: silence_ms + 5000 + 2 * 1500,
   /** A node notices that it has lost or regained its quorum. */
   quorum_ms: silence_ms + probe_ms,
+  /** The grant of a lease has ended: host_votes::lease_intervals, and one more. */
+  lease_ms: 12 * probe_ms,
   /** Beyond the hold time, only the heal loop finds a member: 1.5 times profile::heal_interval. */
   heal_ms: 15_000,
   /** Once the links work, each shard gets one owner: view_agreement::timeout and shard_replication::reunion_time. */

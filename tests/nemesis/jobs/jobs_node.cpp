@@ -1,5 +1,6 @@
 // A node of the cluster with different jobs; see jobs.mjs. With JOB=worker it offers a singleton, a
-// pool and entities, and has no clients. Otherwise it calls them for HTTP requests at PORT.
+// pool and entities, and has no clients. With JOB=front it calls them for HTTP requests at PORT,
+// and with JOB=both it does both.
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
@@ -87,13 +88,11 @@ int main() {
   gossamer::launched(options, address);
   options.lanes = 2;
   gossamer::server io(options);
-  const auto ledgers = io.entities<ledger>("ledger", {.needs_quorum = true});
+  const auto ledgers = io.entities<ledger>("ledger");
   const char* const job =
       std::getenv("JOB");  // NOLINT(concurrency-mt-unsafe): nothing sets variables
-  if (job == nullptr || job != std::string_view("worker")) {
-    add_routes(io, ledgers);
-    if (!io.listen(address)) return 1;
-  } else {
+  const std::string_view role = job == nullptr ? "front" : job;
+  if (role != "front") {
     ledgers.on(append,
                [](ledger& state, const std::string& call) { return state.entries += call + ' '; });
     io.cluster().singleton(
@@ -101,7 +100,8 @@ int main() {
     io.cluster().register_actor(
         "pricer", gossamer::supervise(io.system(), [&io] { return io.system().spawn(pricer); },
                                       {.count = 4}));
-    if (!io.cluster().join()) return 1;
   }
+  if (role != "worker") add_routes(io, ledgers);
+  if (role == "worker" ? !io.cluster().join() : !io.listen(address)) return 1;
   return io.run().clean ? 0 : 1;
 }

@@ -1,17 +1,18 @@
 // One life of a slot, from its start to its end. A slot runs one node of each of four clusters, and a fault hits all four.
-import { readFileSync, readdirSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { within } from '../../clients/lib/server.mjs';
 import { Process, isAlive, sumIn } from '../../lib/launcher.mjs';
 import { patience_ms, slowness, waitFor } from '../../lib/wait.mjs';
+import { waitLine } from '../checker/history.mjs';
 import { request } from './http.mjs';
 
 export const secret = 'the-secret-of-the-tokens-the-api-and-the-cluster';
 export const seeds = ['n0', 'n1'];
 /** No room gets this many entries, so the checker sees whole logs. */
 export const entriesMax = 10_000;
-export const belowMinimum = 'below the minimum';
+export const outnumbered = 'outnumbered';
 export const pingTimeout_ms = 10 * patience_ms;
 
 const apps = ['backend', 'memory', 'store', 'copied'];
@@ -101,11 +102,11 @@ export class Node {
 
   signal(how) { this.process.signal(how); }
 
-  /** The status of /readyz, 0 if the node does not listen, or `belowMinimum` if that is why it is unready. */
+  /** The status of /readyz, 0 if the node does not listen, or `outnumbered` if that is why it is unready. */
   async readiness() {
     if (this.process.exit) throw new Error(`${this.name} has ended`);
     const { status, body } = await request(this.opsPort, '/readyz');
-    return body.includes('cluster_members_min') ? belowMinimum : status;
+    return waitLine.test(body) ? outnumbered : status;
   }
 
   async metricsText() {
@@ -158,6 +159,8 @@ class Program extends Node {
   constructor(app, boot, { history, folder, disk, layout, log, database }) {
     super(app, boot, { history, disk });
     const addressOf = (slot) => `${layout[slot]}:${7000 + 100 * apps.indexOf(app) + numberOf(slot)}`;
+    const stateFolder = path.join(folder, `${app}-${boot.slot}`);
+    mkdirSync(stateFolder, { recursive: true });
     this.opsPort = this.port + 1000;
     this.memberName = boot.slot;
     const env = {
@@ -169,7 +172,8 @@ class Program extends Node {
       ...app === 'store' && !database && { DATABASE: path.join(folder, 'documents.sqlite') },
       ...database && { GOSSAMER_STORE: database.urlOf(boot.slot) },
       ...app === 'memory' && !database && { COPIES: 1 },
-      ...app === 'copied' && history.quorum > 0 && { QUORUM: 1, GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
+      // Both seeds may restart in a partition, and would found a second cluster without their saved lists.
+      ...app !== 'backend' && { GOSSAMER_CLUSTER_STATE_DIR: stateFolder },
     };
     const onLine = (line) => {
       log(`${this.name}: ${line}`);
@@ -215,14 +219,10 @@ export class Boot {
   /** Whether a load balancer would send clients here. */
   get serves() { return this.lives && !this.paused && this.record.readyAt !== undefined; }
 
-  /** A node without its quorum is not awaited, because the slot's other nodes serve meanwhile. */
+  /** A backend on the smaller side is not awaited, because the slot's other nodes serve meanwhile. */
   async ready() {
     for (const node of this.nodes) {
-      await waitFor(async () => {
-        const readiness = await node.readiness();
-        if (readiness === belowMinimum) this.record.lackedQuorum = true;
-        return [200, belowMinimum].includes(readiness);
-      }, `${node.name} to be ready`);
+      await waitFor(async () => [200, outnumbered].includes(await node.readiness()), `${node.name} to be ready`);
     }
     this.record.readyAt = performance.now();
   }

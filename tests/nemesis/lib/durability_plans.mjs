@@ -6,14 +6,14 @@ import { destroyedEntities } from '../checker/entities.mjs';
 import { Timeline } from '../checker/timeline.mjs';
 import { timeoutsAt } from '../checker/timeouts.mjs';
 import { seeds } from './boot.mjs';
-import { allBut, allSlots, majority, sharedHosts } from './slots.mjs';
+import { allBut, allSlots, sharedHosts } from './slots.mjs';
 import { allKeys, keys } from './workload.mjs';
 
 const three = ['n0', 'n1', 'n2'];
 const quietRooms = 40;
 const handoverTime_ms = 10_000; // This is the default of cluster_handover_time.
 
-/** Cuts `side` off under load. Once the sides have given each other up, both publish to all rooms and try to append. */
+/** Cuts the smaller `side` off under load. Once the sides have given each other up, both publish to all rooms and try to append. */
 function partition(trial, side) {
   const sides = [side, allBut(...side)];
   return trial.round(() => trial.disturb('cut', ...sides, () => Promise.all(sides.map(async (slots) => {
@@ -22,7 +22,7 @@ function partition(trial, side) {
     const { copied } = trial.workload.callers.get(boot);
     await trial.logs.touch(boot);
     const positions = await Promise.all(keys.still.map((key) => copied.append(key)));
-    assert.equal(positions.some(Boolean), slots.length >= trial.history.quorum, `${slots} answered appends with [${positions}]`);
+    assert.equal(positions.some(Boolean), slots !== side, `${slots} answered appends with [${positions}]`);
   }))));
 }
 
@@ -46,13 +46,13 @@ export const durabilityPlans = {
   },
 
   async host_partition(trial) {
-    await trial.begin(allSlots, { quietRooms, layout: sharedHosts, quorum: majority });
+    await trial.begin(allSlots, { quietRooms, layout: sharedHosts });
     await partition(trial, ['n0', 'n3']);
   },
 
   /** The minority has two hosts, and so both copies of some entities. */
-  async quorum_partition(trial) {
-    await trial.begin(allSlots, { quorum: majority });
+  async minority_partition(trial) {
+    await trial.begin(allSlots);
     await partition(trial, ['n1', 'n4']);
   },
 
@@ -63,7 +63,7 @@ export const durabilityPlans = {
     });
   },
 
-  /** The node that has run alone gets no call, so it has no branch that could replace the changes of the others. */
+  /** The node that starts alone must not replace the changes of the others. */
   async lone_start(trial) {
     await trial.begin(three);
     await trial.round(() => trial.stop('n1'));
@@ -116,10 +116,10 @@ export const durabilityPlans = {
     }
   },
 
-  /** Three nodes stop as the last ones. Their successors have a quorum, and serve as a new cluster before they meet n2. */
-  async replaced_quorum(trial) {
+  /** Three nodes stop as the last ones. Their successors have a majority, but must wait for the copies of n2. */
+  async restarted_majority(trial) {
     const replaced = [...seeds, 'n3'];
-    await trial.begin([...three, 'n3'], { quorum: majority });
+    await trial.begin([...three, 'n3']);
     await trial.round(() => trial.disturb('reject', ['n2'], replaced, async () => {
       await trial.stop(...replaced);
       await trial.start(...replaced);
@@ -127,17 +127,15 @@ export const durabilityPlans = {
     }));
   },
 
-  /** The stopping nodes take `n2` for crashed. Only `copied` has a quorum to tell it that it is not the last node. */
+  /** Membership takes `n2` for crashed, but the votes tell the last node that it may not be the last. */
   async rejected_stop(trial) {
     const stopped = [...seeds, 'n3'];
-    await trial.begin([...three, 'n3'], { quorum: majority });
+    await trial.begin([...three, 'n3']);
     await trial.round(() => trial.disturb('reject', ['n2'], stopped, async () => {
       await trial.together(stopped);
       for (const slot of stopped) await trial.stop(slot);
     }).then(() => trial.start(...stopped)));
-    assertLossesReported(trial, ['copied']);
-    const warnings = (app) => new Timeline(trial.history).logged(app, /stops as the last one/, 0, Infinity);
-    for (const app of ['backend', 'memory']) assert.equal(warnings(app).length, 1, `the warnings of ${app}`);
+    assertLossesReported(trial, ['backend', 'copied', 'memory']);
   },
 
   async lone_stop(trial) {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
 import { deprive, limits, shortageKinds } from './shortages.mjs';
-import { allBut, allSlots, firstSlots, majority, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';
+import { allBut, allSlots, firstSlots, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';
 
 /** This slot never ends. So the cluster always has a joined member, and one process shows the leaks of all rounds. */
 const anchor = 'n2';
@@ -94,16 +94,15 @@ function withReconnects({ theme, steps }, random) {
   return { theme, steps: [...steps, ...reconnects] };
 }
 
-/** Any four seeds in a row have both layouts, each with and without a quorum. Node applications get no shortages. */
+/** Even seeds have shared hosts. Node applications get no shortages. */
 export function planOf(seed, roundCount, isNode) {
   const random = new Random(seed);
   const [layout, slots] = seed % 2 === 0 ? [sharedHosts, allSlots] : [ownHosts, firstSlots];
-  const quorum = [1, 2].includes(seed % 4) ? majority : 0;
   const present = new Set(slots);
   const names = Object.keys(themes).filter((name) => !(isNode && name === 'shortages'));
   const chosen = Array.from({ length: roundCount }, (_, i) => names[i % names.length]);
   const rounds = random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, layout, random) }));
-  return { slots, layout, quorum, rounds: rounds.map((round) => withReconnects(round, random)) };
+  return { slots, layout, rounds: rounds.map((round) => withReconnects(round, random)) };
 }
 
 export async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms, rate_kbit }) {
@@ -125,8 +124,8 @@ export async function perform(trial, { at_ms, kind, slots, others = allBut(...sl
   }
 }
 
-export async function runPlan(trial, { slots, layout, quorum, rounds }) {
+export async function runPlan(trial, { slots, layout, rounds }) {
   const isShort = rounds.some(({ theme }) => theme === 'shortages');
-  await trial.begin(slots, { layout, quorum, limits: isShort ? { ...limits.descriptors, ...limits.disk } : {} });
+  await trial.begin(slots, { layout, limits: isShort ? { ...limits.descriptors, ...limits.disk } : {} });
   for (const { steps } of rounds) await trial.round(() => Promise.all(steps.map((step) => perform(trial, step))));
 }

@@ -8,7 +8,6 @@ const layoutOf = (hostCount) => Object.fromEntries(allSlots.map((slot, i) => [sl
 export const ownHosts = layoutOf(allSlots.length);
 /** n0 shares a host with n3, and n1 with n4. So any two of the three hosts have a majority. */
 export const sharedHosts = layoutOf(3);
-export const majority = 3;
 
 /** All slots on the hosts of these slots. */
 export const onHostsOf = (layout, ...slots) => allSlots.filter((one) => slots.some((slot) => layout[slot] === layout[one]));

@@ -14,7 +14,7 @@ import { leaks } from '../checker/processes.mjs';
 import { divergedLogs, laggingReaders } from '../checker/room_logs.mjs';
 import { missedJoins } from '../checker/tasks.mjs';
 import { Timeline } from '../checker/timeline.mjs';
-import { Boot, belowMinimum } from './boot.mjs';
+import { Boot, outnumbered } from './boot.mjs';
 import { Disk } from './disk.mjs';
 import { Firewall } from './firewall.mjs';
 import { NodeBoot } from './node_boot.mjs';
@@ -150,8 +150,8 @@ export class Trial {
       const [readiness, metric] = await Promise.all([node.readiness(), node.metrics()]);
       const [up, suspect] = ['"up"', '"suspect"'].map((label) => metric('cluster_members', label));
       const links = slots.filter((slot) => metric('link_open', `"${slot}"`) > 0);
-      const expected = node.app === 'copied' && slots.length < this.history.quorum ? belowMinimum : 200;
-      if (readiness === expected && up === slots.length && suspect === 0 && links.length === slots.length - 1) return true;
+      const isReady = readiness === 200 || (readiness === outnumbered && (this.isSplit || this.#unplugged.size > 0));
+      if (isReady && up === slots.length && suspect === 0 && links.length === slots.length - 1) return true;
       laggard = { node, state: `${up} up, ${suspect} suspect, links to ${links}, and /readyz ${readiness}` };
       return false;
     };
@@ -308,11 +308,11 @@ export class Trial {
 
   /** Starts a new cluster, and measures what its nodes use without clients. */
   async begin(slots = firstSlots, options = {}) {
-    const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts, quorum = 0 } = options;
+    const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts } = options;
     // A Node application listens for gaps, and so keeps its clients.
     const reconnectsAtGaps = !this.history.isNode && !options.notifiesOfGaps;
     const { hookUrl, supervisedSlot } = options;
-    Object.assign(this.history, { hold_ms, hasRecovery, quorum, reconnectsAtGaps, hookUrl, supervisedSlot });
+    Object.assign(this.history, { hold_ms, hasRecovery, reconnectsAtGaps, hookUrl, supervisedSlot });
     this.limit(options.limits);
     this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
