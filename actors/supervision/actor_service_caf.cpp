@@ -131,6 +131,9 @@ class actor_service_driver final : public actor_service {
   // The functions below run on the service lane.
   void on_roster(const cluster::roster& members) override {
     is_cut_off_ = !members.has_quorum || !members.votes.may_keep();
+    for (const auto& [name, supervisor] : running_) {
+      if (!members.votes.may_keep()) queue_of(supervisor.handle)->fence();
+    }
     // The other side will start successors, so the wait for promised answers ends.
     if (is_cut_off_ && is_leaving_) {
       for (const auto& [name, supervisor] : running_)
@@ -188,6 +191,7 @@ class actor_service_driver final : public actor_service {
   const caller call_;
   const duration answer_time_;  // A stop waits this long for promised answers.
   std::atomic<bool> has_offers_{false};
+  std::atomic<bool> has_held_queue_{false};
 
   mutable std::mutex mutex_;  // It guards the next eight members.
   singleton_election election_;
@@ -409,6 +413,9 @@ std::vector<std::string> actor_service_driver::vacant_names() {
 }
 
 time_point actor_service_driver::turn(time_point now) {
+  if (has_held_queue_.exchange(false)) {
+    for (const auto& [name, supervisor] : running_) queue_of(supervisor.handle)->resume();
+  }
   std::vector<std::string> vacant = vacant_names();
   const bool has_new_vacancies = std::exchange(last_vacant_names_, vacant) != vacant;
   std::unique_lock lock(mutex_);
@@ -477,6 +484,14 @@ void actor_service_driver::start_singleton(const std::string& name, std::uint64_
                                          {.name = name, .restarts_max = singleton_restarts_max},
                                          singleton.signatures, supervision::singleton))
           .handle;
+  // After a pause, only the service lane can tell whether this node still has its lease.
+  queue_of(handle)->hold_while([service = weak()] {
+    const auto self = service.lock();
+    if (self == nullptr || !self->may_have_paused(self->service_lane().read_clock())) return false;
+    self->has_held_queue_ = true;
+    self->request_turn();
+    return true;
+  });
   names_->add(name, handle);
   on_named(name, handle);
   handle->attach_functor([service = weak(), name, id = handle.id()] {

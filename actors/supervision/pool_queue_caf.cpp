@@ -23,6 +23,7 @@ namespace {
 /// A member with a long queue gets this many tickets at a time, because a lane runs as many
 /// messages in one batch.
 constexpr std::size_t tickets_max = 3;
+constexpr const char* fence_cause = "its node reaches no majority of the hosts";
 
 /// Reads a member of CAF's class that is meant for derived classes.
 struct awaiting_actor : caf::scheduled_actor {
@@ -119,7 +120,7 @@ void pool_queue::push(caf::mailbox_element_ptr message, caf::execution_unit* uni
   const std::size_t size = text_bytes_of(message->content());
   const bool cannot_wait = id.is_response() || id.is_stream_message();
   std::unique_lock lock(mutex_);
-  if (cannot_wait || (id.is_urgent_message() && !is_ending_)) {
+  if (cannot_wait || (id.is_urgent_message() && !is_ending_ && !is_fenced_)) {
     if (const member_ptr receiver = next_in_rotation()) {
       request_tracker::of(receiver->tracker).track(*message);
       lock.unlock();
@@ -132,9 +133,10 @@ void pool_queue::push(caf::mailbox_element_ptr message, caf::execution_unit* uni
   if (is_closed_) {
     lock.unlock();
     answer_with(caf::sec::request_receiver_down, message->sender, id);
-  } else if (is_ending_) {
+  } else if (is_ending_ || is_fenced_) {
+    const char* const cause = is_fenced_ ? fence_cause : "it has ended";
     lock.unlock();
-    refuse(*message, errc::actor_unavailable, "it has ended");
+    refuse(*message, errc::actor_unavailable, cause);
   } else if (waiting_.size() >= factor * requests_max ||
              waiting_bytes_ >= factor * request_bytes_max) {
     lock.unlock();
@@ -171,6 +173,10 @@ caf::mailbox_element_ptr pool_queue::take(const member_ptr& reader) {
   std::unique_lock lock(mutex_);
   if (is_ending(reader->actor) || is_closed_) {
     wake(std::move(lock), 1, nullptr);
+    return nullptr;
+  }
+  if (reader->scheduled != nullptr && is_held_ && is_held_()) {
+    if (--reader->ticket_count == 0) ticketless_.push_back(reader);
     return nullptr;
   }
   const message_list expired = take_expired();
@@ -237,6 +243,20 @@ void pool_queue::refuse(const caf::mailbox_element& message, errc code, const ch
 void pool_queue::refuse_expired(const message_list& expired) {
   for (const auto& message : expired)
     refuse(*message, errc::ack_timeout, "its time has run out in the queue");
+}
+
+void pool_queue::hold_while(std::function<bool()> is_held) {
+  const std::lock_guard lock(mutex_);
+  is_held_ = std::move(is_held);
+}
+
+void pool_queue::fence() {
+  message_list refused;
+  std::unique_lock lock(mutex_);
+  is_fenced_ = true;
+  while (!waiting_.empty()) refused.push_back(take_oldest());
+  lock.unlock();
+  for (const auto& message : refused) refuse(*message, errc::actor_unavailable, fence_cause);
 }
 
 bool pool_queue::has_requests() {

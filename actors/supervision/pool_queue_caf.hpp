@@ -23,6 +23,7 @@
 #include <caf/mailbox_element.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -53,6 +54,13 @@ class pool_queue : public std::enable_shared_from_this<pool_queue> {
   [[nodiscard]] bool is_vacant();
   /// Sets the listener with this key. It runs on the supervisor's thread when `is_vacant` changes.
   void on_vacancy_change(const void* key, std::function<void()> listener);
+
+  /// While `is_held` returns true, the members take no message until the next `resume`. It runs on
+  /// their threads, under the queue's lock.
+  void hold_while(std::function<bool()> is_held);
+  void resume() { wake(std::unique_lock(mutex_), SIZE_MAX, nullptr); }
+  /// Refuses all messages that no member has taken yet, because a successor may run elsewhere.
+  void fence();
 
   void add(const caf::strong_actor_ptr& actor);
   /// Removes a member that has ended, and returns how many messages it has taken.
@@ -104,6 +112,8 @@ class pool_queue : public std::enable_shared_from_this<pool_queue> {
   std::deque<member_ptr> ticketless_;  // The members without a ticket, in rotation.
   caf::actor_addr last_in_rotation_;
   std::map<const void*, std::function<void()>> vacancy_listeners_;
+  std::function<bool()> is_held_;
+  bool is_fenced_ = false;
   bool is_vacant_ = false;
   bool is_ending_ = false;
   bool is_closed_ = false;
