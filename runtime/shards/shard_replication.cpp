@@ -6,6 +6,7 @@
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace gossamer::shards {
@@ -62,13 +63,19 @@ void shard_replication::set_roster(const cluster::roster& members) {
 
 void shard_replication::follow_votes(const quorum::verdict& old_votes) {
   const quorum::verdict& votes = roster_.votes;
+  const auto is_present = std::bind_front(&shard_replication::is_provider, this);
   for (const shard_index i : all_shards) {
     shard_state& state = shards_[i];
     const bool has_author = state.author == roster_.self || is_provider(state.author);
-    state.is_doubted |= !votes.may_keep() || (votes.side == quorum::standing::tied && !has_author);
+    // A node that returns may come from a tie with the author, which this node has not seen.
+    const bool may_be_tied = votes.side == quorum::standing::tied || has_node_returned_;
+    state.is_doubted |= !votes.may_keep() || (may_be_tied && !has_author) ||
+                        (!state.heirs.empty() && std::ranges::none_of(state.heirs, is_present));
     if (!votes.may_keep()) end_term(i);
   }
   if (votes == old_votes) return;
+  // Earlier reports may lack doubts.
+  if (votes.is_agreed() && votes.side != old_votes.side) start_survey(survey_cause::change);
   needs_survey_ |= blocked_.any();
   if (!votes.has_votes || (votes.may_take() && !votes.may_return)) blocked_.reset();
 }
@@ -193,11 +200,18 @@ void shard_replication::on(const node_id& sender, const survey& incoming) {
   }
   uninformed_.insert(sender);
   // A sender with another roster gets no report. It asks again when either roster changes.
-  if (incoming.digest != placement_.digest()) return;
+  // While this node's side does not agree, it cannot know which copies it must doubt.
+  if (incoming.digest != placement_.digest() || roster_.votes.side == quorum::standing::keeping)
+    return;
+  const auto is_present = std::bind_front(&shard_replication::is_provider, this);
   report answer{incoming.number, {}, roster_.has_joined};
   for (const shard_index i : all_shards) {
-    if (placement_.holders_of(i).front() != sender) continue;
+    const auto& holders = placement_.holders_of(i);
+    if (holders.front() != sender) continue;
     shards_[i].writer = sender;
+    if (!std::ranges::contains(holders, roster_.self) &&
+        std::ranges::all_of(shards_[i].heirs, is_present))
+      shards_[i].heirs = holders;
     if (shards_[i].own_copy.term != 0) answer.copies.push_back({i, shards_[i].own_copy});
     if (is_whole(shards_[i].own_copy.term) ? shards_[i].is_doubted : shards_[i].was_served)
       answer.served_before.push_back(i);
@@ -354,6 +368,7 @@ void shard_replication::pull_next(shard_index shard) {
   state.own_copy = {state.term, 0};
   state.author = roster_.self;
   state.is_doubted = false;
+  state.heirs.clear();
   state.has_sent_pages = false;
   copy_next(shard);
 }
@@ -433,7 +448,10 @@ void shard_replication::on(const node_id& sender, const update& incoming) {
     return driver_.send(sender, confirmation{incoming.shard, incoming.term, {}});
   state.own_copy = incoming.to;
   state.author = sender;
-  state.is_doubted &= incoming.to.term != incoming.term;
+  if (incoming.to.term == incoming.term) {
+    state.is_doubted = false;
+    state.heirs.clear();
+  }
   state.was_served = true;
   if (incoming.to.term != incoming.from.term) note_progress();
   if (incoming.to.term != incoming.from.term && incoming.to.term == incoming.term)

@@ -19,8 +19,8 @@
 // the *held* members, which are down or cut off but may return.
 //
 // With `roster::votes`, a term begins only on a side that agrees. A copy is *doubted* once its
-// author may have gone on without it. A shard that has only such copies, or none, is taken over
-// only by a majority that expects no node to return.
+// author or its heirs may have gone on without it. A shard that has only such copies, or none, is
+// taken over only by a majority that expects no node to return.
 //
 // Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The
 // driver bounds its unconfirmed writes.
@@ -182,6 +182,7 @@ class shard_replication {
     node_id writer;  // The only node that may change this copy.
     node_id author;  // The node that has last changed this copy.
     bool is_doubted = false;
+    std::vector<node_id> heirs;  // The holders of a next term that leaves this copy out.
     route served_at;
     bool was_served = false;
     bool has_lone_writes = false;   // This node has answered writes before it met another node.

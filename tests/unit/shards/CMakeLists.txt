@@ -1,2 +1,2 @@
-gossamer_test(shards_test placement_test.cpp view_agreement_test.cpp
+gossamer_test(shards_test doubted_copies_test.cpp placement_test.cpp view_agreement_test.cpp
   LIBS gossamer_entities gossamer_recovery gossamer_node_core)
