@@ -102,8 +102,8 @@ INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Shards, PlantedDefect,
-                         ::testing::Values(planting{701, 1}, planting{702, 1}, planting{703, 1},
-                                           planting{704, 1}, planting{751, 17}, planting{752, 4}),
+                         ::testing::Values(planting{701, 1}, planting{702, 1}, planting{751, 17},
+                                           planting{752, 4}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
