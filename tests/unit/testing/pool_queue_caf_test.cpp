@@ -71,6 +71,7 @@ TEST_F(Pool, CountsTheTimeThatARequestHasWaitedOnTheCallersNode) {
   server front(all, node("front"));
   const auto make_worker = [this] { return io.system().spawn<noting_actor>("w", &notes); };
   io.cluster().register_actor("pool", supervise(io.system(), make_worker, {.delay_min = 3s}));
+  all.run();
   const caf::actor pool = front.cluster().any_of("pool");
   EXPECT_EQ(ask(front, pool, "throw"), "request_failed");
   const reply expired = send_request(front, pool, "quit", 2s);
