@@ -14,7 +14,8 @@ const { ClientWork } = require('./work_ledger.cjs');
 
 /**
  * @typedef {import('./work_ledger.cjs').Task} Task
- * @typedef {import('../engine/connection.cjs').Connection} Session
+ * @typedef {{ work?: Work | null, checkAcks(done: (isOwed: boolean) => void): void }} Session The field `work` is null until
+ *   the session has work, and missing outside gossamer.
  */
 
 /** Frees the tasks that end without notice. A stop also sweeps at each of its steps. */

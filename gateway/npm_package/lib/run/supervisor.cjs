@@ -391,7 +391,8 @@ class Supervisor {
   /** @type {(generation: number, range: Range, place: Pick<Worker, 'slot'> & Partial<Worker>) => void} */
   #fork(generation, range, { slot, crashCount = 0, restartCount = 0 }) {
     const [id, now] = [++this.#lastId, this.#now];
-    this.workers.set(id, { id, generation, slot, crashCount, restartCount, state: 'starting', since: now, heardAt: now, status: {} });
+    this.workers.set(id,
+      { id, generation, slot, crashCount, restartCount, state: 'starting', since: now, heardAt: now, status: {} });
     this.#effects.push({ type: 'fork', id, generation, slot, restartCount, range });
   }
 
