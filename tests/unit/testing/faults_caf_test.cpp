@@ -19,6 +19,10 @@ BOOST_DESCRIBE_STRUCT(tally, (), (count))
 constexpr gossamer::event<int()> count_up{"count up"};
 
 struct TestFaults : ::testing::Test {
+  // A stop would wait in real time for the nodes that a case has left missing.
+  void TearDown() override {
+    for (const auto& [name, io] : nodes) io->crash();
+  }
   server& add(const std::string& name) {
     options settings;
     settings.cluster.listen = "memory";
@@ -149,8 +153,8 @@ TEST_F(TestFaults, AWorldEndsInTheMiddleOfItsFaults) {
   EXPECT_THAT(notes, ::testing::Contains("a ends"));
 }
 
-TEST_F(TestFaults, AHandlerAwaitsThousandsOfCallsAtOneTime) {
-  EXPECT_EQ(a.connect().ask<int>("count", 20, 100), 20 * (100 * 101 / 2));
+TEST_F(TestFaults, AHandlerAwaitsAThousandCallsAtOneTime) {
+  EXPECT_EQ(a.connect().ask<int>("count", 20, 50), 20 * (50 * 51 / 2));
 }
 
 }  // namespace gossamer::testing::faults

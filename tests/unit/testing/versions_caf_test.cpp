@@ -93,6 +93,7 @@ struct Versions : ::testing::Test {
   options node(void (*types)(caf::actor_system_config&)) {
     options settings;
     settings.cluster.listen = "memory";
+    settings.cluster.machine = "one";
     settings.actor_system = types;
     return supervision::logging_to(log, settings);
   }
@@ -174,7 +175,7 @@ TEST_F(Versions, AnInnerMessageThatCannotBeReadIsRefused) {
 
 TEST_F(Versions, AnErrorArrivesWithoutAContextThatCannotBeRead) {
   const auto error = as<caf::error>(
-      carry(new_node, old_node, caf::make_error(caf::sec::runtime_error, numbers<3>())));
+      carry(new_node, old_node, 7, caf::make_error(caf::sec::runtime_error, numbers<3>())), 1);
   EXPECT_EQ(error, caf::sec::runtime_error);
   EXPECT_THAT(to_string(error), HasSubstr("has changed"));
 }
@@ -288,6 +289,7 @@ struct GrownHandles : Versions {
 
 TEST_F(GrownHandles, ReachAnOldSingletonWithTheOldMessages) {
   old_node.cluster().singleton("one", [this] { return old_node.system().spawn(old_actor); });
+  all.run();
   const auto one = new_node.cluster().singleton<counter>("one");
   EXPECT_EQ(ask_four_times(one, caf::put_atom::value).count("actor_unavailable"), 4U);
   EXPECT_EQ(ask_four_times(one, caf::get_atom::value).count("old"), 4U);
