@@ -318,6 +318,9 @@ void key_table::release(const std::string& key, time_point now) {
 }
 
 void key_table::release_all(time_point now) {
+  for (pending_key& pending : pending_ | std::views::values) {
+    while (pending.is_made()) answer_first(pending, lookup_result::unavailable);
+  }
   for (const std::string& key : keys_of(self_)) release(key, now);
 }
 

@@ -37,6 +37,7 @@ void affinity_ledger::take(std::size_t machine, const std::string& key,
     const std::string reason = other == machine ? "" : objection(machine, other, key);
     if (!reason.empty()) fail(machine, fmt::format("takes {} from n{}, {}", key, other, reason));
   }
+  history.partial_vote_at = is_whole_ ? time_point::max() : world_.now();
   if (!is_whole_) return;
   ++totals.voted_keys;
   if (history.holders.size() > 1 + history.lapsed.size())

@@ -29,6 +29,8 @@ class affinity_ledger {
     std::map<std::size_t, affinity::tenure> holders;  // The index is the machine.
     std::set<std::size_t> lapsed;                     // These holders do not serve the key.
     time_point changed_at{};
+    /// The time of the last vote, if some nodes may have missed it because of a split.
+    time_point partial_vote_at = time_point::max();
     time_point ended_at{};  // When an application has last released the key, or has ended with it.
   };
 

@@ -129,6 +129,12 @@ std::string affinity_scenario::objection(std::size_t taker, std::size_t holder,
   if (!workers_[taker].child()->roster().votes.has_votes || rival == nullptr ||
       ledger_->whole_at() < workers_[holder].childless_at())
     return "";
+  // A child that restarts forgets its votes, and may have been the only one to know of this key.
+  const time_point voted_at = ledger_->keys().at(key).partial_vote_at;
+  if (std::ranges::any_of(workers_, [&](const affinity_worker& voter) {
+        return voter.child() != nullptr && voter.childless_at() > voted_at;
+      }))
+    return "";
   if (rival->table().holder_of(key) == rival->self() &&
       world_->now() < rival->core().pause_deadline())
     return "which serves it";

@@ -9,7 +9,7 @@
 // At any time: each lookup gets one answer in time. A node loses a used key only if another keeps
 // it with an older used claim. A minority takes no key.
 // While the hosts vote: no node takes a key that another serves. Without a store, it takes none
-// that another has used, unless that application's child has restarted.
+// that another has used, unless a restart of a child has lost the knowledge of it.
 // In a whole cluster: no vote gives a key a second holder, and no node with a quorum refuses a key
 // that is not made.
 // While the rosters are complete: an unchanged key has at most one holder, which all tables name.

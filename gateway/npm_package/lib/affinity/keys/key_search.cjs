@@ -53,7 +53,7 @@ class KeySearch {
   async make(key, claimant, onWin) {
     const isWin = (/** @type {any} */ answer) => answer?.result === lookupResults.held && answer.worker === this.#workers.ownId;
     for (const deadline = performance.now() + keySearchMs; performance.now() < deadline; await delay(1)) {
-      if (this.#workers.missesPeers) await this.#workers.awaitPeers();
+      if (this.#workers.child && this.#workers.missesPeers) await this.#workers.awaitPeers();
       const { child } = this.#workers;
       if (!child) return void onWin();
       /** @type {PromiseWithResolvers<Location | undefined>} */
