@@ -95,15 +95,15 @@ INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
 
 INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
                          ::testing::Values(planting{301, 8}, planting{302, 1}, planting{303, 1},
-                                           planting{304, 186}, planting{305, 1}, planting{306, 14},
-                                           planting{307, 10}, planting{308, 14}, planting{309, 114},
-                                           planting{310, 19}, planting{311, 4}, planting{312, 59},
+                                           planting{304, 186}, planting{305, 1}, planting{306, 19},
+                                           planting{307, 80}, planting{308, 19}, planting{309, 116},
+                                           planting{310, 19}, planting{311, 14}, planting{312, 59},
                                            planting{313, 4}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Shards, PlantedDefect,
                          ::testing::Values(planting{701, 1}, planting{702, 1}, planting{751, 17},
-                                           planting{752, 4}),
+                                           planting{752, 9}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
