@@ -100,7 +100,12 @@ void node_votes::send(const node_id& target, const quorum::vote_status& status) 
 void node_votes::receive_packet(std::string_view packet, time_point now) {
   auto incoming = wire::read_fields<vote_packet>(packet.substr(1));
   if (!incoming) return;
-  if (incoming->target == members_.self().id) return receive(std::move(incoming->status), now);
+  if (incoming->target == members_.self().id) {
+    // The last status of a node that has left may arrive before the next view.
+    const auto* const sender = members_.find(incoming->status.sender);
+    if (sender != nullptr && sender->is_live()) receive(std::move(incoming->status), now);
+    return;
+  }
   if (is_linked(incoming->target)) send_packet(incoming->target, std::string(packet));
 }
 
