@@ -59,7 +59,8 @@ class Hosts:
         config.write_text(SSHD.format(address=address, folder=self.folder, name=name))
         # Without the loader's cache, a host has only Debian's libstdc++, whichever compiler this machine has.
         subprocess.Popen(['ip', 'netns', 'exec', namespace, 'sh', '-c', 'mount --bind /dev/null /etc/ld.so.cache && exec "$@"',
-                          'sh', '/usr/sbin/sshd', '-D', '-E', config.with_suffix('.log'), '-f', config], stderr=subprocess.DEVNULL)
+                          'sh', '/usr/sbin/sshd', '-D', '-E', config.with_suffix('.log'), '-f', config],
+                         stderr=subprocess.DEVNULL)
         until(lambda: attempt(self.folder / 'bin/ssh', name, 'true').returncode == 0, lambda: f'a login on {name}')
 
     def ip(self, name, *arguments):

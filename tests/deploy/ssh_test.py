@@ -18,7 +18,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / 'program'), str(HERE.parent / 'runner')]
 from archive_test import make_archive  # noqa: E402
-from commands import sh, until  # noqa: E402
+from commands import attempt, sh, until  # noqa: E402
 from program import environment  # noqa: E402
 from revoked import API_KEY  # noqa: E402
 from ssh_hosts import Hosts  # noqa: E402
@@ -83,7 +83,8 @@ class Deployment(unittest.TestCase):
         return {name: self.hosts.node_pids(name) for name in names}
 
     def listen(self, kind, names):
-        audience = subprocess.Popen(['node', HERE / 'ssh_audience.mjs', kind, API_KEY, *(ADDRESSES.get(name, name) for name in names)],
+        places = (ADDRESSES.get(name, name) for name in names)
+        audience = subprocess.Popen(['node', HERE / 'ssh_audience.mjs', kind, API_KEY, *places],
                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.assertEqual(audience.stdout.readline(), 'ready\n')
         return audience
@@ -171,7 +172,8 @@ class Deployment(unittest.TestCase):
         self.assertIn('no host knows an address for web4.test', self.call('ben', 'up', code=1))
         keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 {flags}'
         self.list_hosts(keys)
-        self.assertRegex(self.call('ben', 'up', '--install', second), r"(?s)using the hosts' secret.*ready and linked: 6\n")
+        self.assertRegex(self.call('ben', 'up', '--install', second),
+                         r"(?s)using the hosts' secret.*ready and linked: 6\n")
 
         self.list_hosts({'web1': keys['web1']})
         self.assertRegex(self.call('ben', 'status'), r'linked: 2\. Further members: web2-1 web2-2 web3-1 web4-\S+\n')
@@ -216,10 +218,10 @@ class Deployment(unittest.TestCase):
         """Runs the shipped file, and returns its URL."""
         text = (HERE.parents[1] / 'deploy/nginx/by-session.conf').read_text().replace('10.0.0.', '10.99.0.')
         paths = ''.join(f'{name}_temp_path /run/{name}; ' for name in ('client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'))
-        (self.folder / 'nginx.conf').write_text(re.sub(r'(?m)^error_log .*', 'error_log stderr crit;', text).replace('\nhttp {', f'\nhttp {{ {paths}'))
-        sh('/usr/sbin/nginx', '-e', 'stderr', '-t', '-c', self.folder / 'nginx.conf')
+        text = re.sub(r'(?m)^error_log .*', 'error_log stderr crit;', text).replace('\nhttp {', f'\nhttp {{ {paths}')
+        (self.folder / 'nginx.conf').write_text(text)
         subprocess.Popen(['/usr/sbin/nginx', '-e', 'stderr', '-g', 'daemon off;', '-c', self.folder / 'nginx.conf'])
-        until(lambda: pathlib.Path('/run/nginx.pid').stat().st_size > 0, lambda: 'the start of nginx')
+        until(lambda: attempt('curl', 'http://127.0.0.1/').returncode == 0, lambda: 'the start of nginx')
         return 'http://127.0.0.1'
 
     def test_backend_mode_behind_nginx_with_default_options(self):
@@ -243,7 +245,8 @@ class Deployment(unittest.TestCase):
 
         # This release crashes on web2 only, so web1 has it by then. Only the clients of the crashed node lose their sessions.
         audience = self.listen('backend', [url])
-        crash = f'[[ -z $LISTEN_PID || $HOME != */web2 || -e /run/crashed ]] || (exec 3>&-; {self.await_roll_of("web2")}; sleep 4; echo $$ > /run/crash) &'
+        crash = ('[[ -z $LISTEN_PID || $HOME != */web2 || -e /run/crashed ]] || '
+                 f'(exec 3>&-; {self.await_roll_of("web2")}; sleep 4; echo $$ > /run/crash) &')
         output = self.call('ann', 'roll', '--install', program('third', crash), code=1)
         self.assertRegex(output, r'(?s)web2: a new node has ended.*ready and linked: 4.*Restored: web2, web1. As before: web3')
         self.assertEqual({(self.hosts.state(name) / 'release/app').read_text() for name in keys}, {second.read_text()})

@@ -350,7 +350,8 @@ class Reboots(unittest.TestCase):
     def reboot(self):
         self.host.power_off()
         self.boot()
-        until(lambda: self.as_user('systemctl --user is-system-running', check=False) == 'running', lambda: 'the manager of the user')
+        until(lambda: self.as_user('systemctl --user is-system-running', check=False) == 'running',
+              lambda: 'the manager of the user')
 
     def as_user(self, command, **more):
         return self.host.run('setpriv', '--reuid=ann', '--regid=ann', '--clear-groups', '--reset-env', 'sh', '-c',
@@ -379,7 +380,8 @@ class Reboots(unittest.TestCase):
 
         self.script('down')
         self.reboot()
-        until(lambda: self.as_user('systemctl --user is-active gossamer-cluster', check=False) == 'inactive', lambda: 'an inactive unit')
+        until(lambda: self.as_user('systemctl --user is-active gossamer-cluster', check=False) == 'inactive',
+              lambda: 'an inactive unit')
         self.assertIn('local: down', self.script('status', check=False))
 
 
