@@ -69,6 +69,10 @@ const missedCount = () => listeners.filter((listener) => !informed.has(listener)
   .reduce((sum, { heard }) => sum + confirmed.filter((text) => !heard.has(text)).length, 0);
 async function awaitDeliveries() {
   for (const deadline = Date.now() + PATIENCE_MS; missedCount() > 0 && Date.now() < deadline;) await sleep(100);
+  for (const { socket, heard } of listeners.filter((listener) => !informed.has(listener))) {
+    const missed = confirmed.filter((text) => !heard.has(text));
+    if (missed.length > 0) console.error(`a client with connected=${socket.connected} has missed ${missed.join(', ')}`);
+  }
 }
 
 // A node that writes its pid into this file is killed between two calls, because a crash takes the calls along that it interrupts.
