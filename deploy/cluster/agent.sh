@@ -280,6 +280,7 @@ replace_nodes() {
   offset=$(log_size)
   kill -HUP "$pid"
   wait_for "$roll_time" "$offset" 'all nodes were replaced' 'the roll stops\|no roll' pid_of || return 1
+  tell node_pids "$(node_pids)"
   tell note "$(log_after "$offset" | grep -ao 'all nodes were replaced in [^"]*' | tail -n 1)"
 }
 

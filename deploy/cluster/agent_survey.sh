@@ -68,6 +68,7 @@ do_survey() {
   read_supervisor || return 0
   tell pid "$pid"
   tell count "$(node_count)"
+  tell node_pids "$(node_pids)"
   tell arguments "${arguments[*]}"
   tell_release
   uses_stored_secret || tell has_own_secret yes

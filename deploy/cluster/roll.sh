@@ -28,7 +28,7 @@ stay_up() {
   local deadline=$((SECONDS + $1)) i
   while true; do
     for i in "${!new_nodes[@]}"; do
-      [[ $(field "$i" survey node) != "${new_nodes[i]}" ]] || continue
+      [[ $(field "$i" survey node_pids) != "${new_nodes[i]}" ]] || continue
       say "${host[i]}: a new node has ended. The log there says why" >&2
       return 1
     done
@@ -122,7 +122,7 @@ for i in "${impaired[@]}" "${sound[@]}"; do
   call "$i" roll "$(may_restore)"
   report "$i" roll || undo "$i" $?
   await_cluster "${impaired[@]}" || undo "$i" 1
-  new_nodes[i]=$(field "$i" survey node)
+  new_nodes[i]=$(field "$i" roll node_pids)
   seconds=$((${#rolled[@]} == 0 ? 3 * up_time : up_time))
   say "${host[i]}: its nodes must stay up for $seconds s"
   stay_up "$seconds" || undo "$i" 1

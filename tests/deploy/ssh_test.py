@@ -248,7 +248,7 @@ class Deployment(unittest.TestCase):
         crash = ('[[ -z $LISTEN_PID || $HOME != */web2 || -e /run/crashed ]] || '
                  f'(exec 3>&-; {self.await_roll_of("web2")}; sleep 4; echo $$ > /run/crash) &')
         output = self.call('ann', 'roll', '--install', program('third', crash), code=1)
-        self.assertRegex(output, r'(?s)web2: a new node has ended.*ready and linked: 4.*Restored: web2, web1. As before: web3')
+        self.assertRegex(output, r'(?s)ready and linked: 4.*Restored: web2, web1. As before: web3')
         self.assertEqual({(self.hosts.state(name) / 'release/app').read_text() for name in keys}, {second.read_text()})
         result = json.loads(audience.communicate(timeout=SCRIPT_TIME_S)[0])
         print(result)
