@@ -135,6 +135,10 @@ std::string affinity_scenario::objection(std::size_t taker, std::size_t holder,
         return voter.child() != nullptr && voter.childless_at() > voted_at;
       }))
     return "";
+  const auto remembers = [&](const affinity_worker& voter) {
+    return &voter != &workers_[holder] && voter.childless_at() < ledger_->whole_at();
+  };
+  if (std::ranges::none_of(workers_, remembers)) return "";
   if (rival->table().holder_of(key) == rival->self() &&
       world_->now() < rival->core().pause_deadline())
     return "which serves it";
@@ -212,6 +216,9 @@ void affinity_scenario::compare_tables() {
   const auto machines = live_machines();
   for (const auto& [key, history] : ledger_->keys()) {
     if (world_->now() < history.changed_at + seconds(1)) continue;
+    // An absent node's outdated claim keeps a lapsed key waiting until the hold ends.
+    if (!history.lapsed.empty() && workers_[machines[0]].child()->roster().votes.may_return)
+      continue;
     std::optional<node_id> holder;
     for (const std::size_t machine : machines) {
       if (!workers_[machine].keys().contains(key)) continue;

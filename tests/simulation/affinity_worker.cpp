@@ -95,8 +95,11 @@ void affinity_worker::check_lookups() const {
 // -- keys -----------------------------------------------------------------------------------------
 
 void affinity_worker::on_taken(const std::string& key, const affinity::tenure& terms) {
+  const bool was_lapsed =
+      ledger_.keys().contains(key) && ledger_.keys().at(key).lapsed.contains(machine_);
   ledger_.take(machine_, key, terms);
-  post(to_application_, [this, key, terms] {
+  post(to_application_, [this, key, terms, was_lapsed] {
+    if (was_lapsed && !keys_.contains(key)) return;  // Its release is on its way.
     keys_[key] = terms;
     lapsed_keys_.erase(key);
     if (world_.random().below(2) == 0) use(key);

@@ -295,7 +295,7 @@ class Affinity {
       }
       case fromChild.keyTaken: {
         const { key, terms } = read.keyTaken(fields);
-        return () => keys.onTaken(key, terms);
+        return () => keys.freedKeys.has(key) || keys.onTaken(key, terms);
       }
       case fromChild.keyLost: {
         const { key, isLapsed } = read.keyLost(fields);

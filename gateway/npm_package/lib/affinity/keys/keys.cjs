@@ -107,6 +107,8 @@ class HeldKey {
 class Keys {
   /** @type {Map<string, HeldKey>} */
   held = new Map();
+  /** @type {Set<string>} the lapsed keys whose release is on its way to the child */
+  freedKeys = new Set();
   isStopping = false;
   /** True while the server is closed. It still serves the connections that it has, but nothing from other workers. */
   isClosed = false;
@@ -246,7 +248,7 @@ class Keys {
       case 'vote': return (entry.vote = this.#vote(entry, claimant ?? claimantOf()));
       case 'askHas': return this.#askHas(entry);
       case 'awaitTurnEnd': return setImmediate(() => this.#step(entry, { kind: 'turnEnd', isNeeded: this.#isNeeded(entry) }));
-      case 'free': return this.#free(entry.key);
+      case 'free': return entry.tenure.isLapsed ? this.#freeLapsed(entry.key) : this.#free(entry.key);
       case 'closeMembers': return closeMembers(entry);
       default: return this.#lose(entry);
     }
@@ -265,6 +267,12 @@ class Keys {
     reportLoss(entry.key, hasHolder ? undefined : refusal);
     this.#step(entry, { kind: 'defeat' });
     return refusal;
+  }
+
+  /** @param {string} key may just have been won again by the child, and that news must not bring it back */
+  #freeLapsed(key) {
+    this.#free(key);
+    if (this.#workers.child?.afterRoundTrip(() => this.freedKeys.delete(key))) this.freedKeys.add(key);
   }
 
   /** @param {HeldKey} entry */
