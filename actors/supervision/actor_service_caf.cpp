@@ -131,15 +131,14 @@ class actor_service_driver final : public actor_service {
   // The functions below run on the service lane.
   void on_roster(const cluster::roster& members) override {
     is_cut_off_ = !members.has_quorum || !members.votes.may_keep();
+    elect([&](auto& election) { election.set_roster(members); });
+    // The other side will start successors, so the wait for promised answers ends. A fence is
+    // final, so its singleton must end even if the lease returns before the election's next tick.
     for (const auto& [name, supervisor] : running_) {
       if (!members.votes.may_keep()) queue_of(supervisor.handle)->fence();
-    }
-    // The other side will start successors, so the wait for promised answers ends.
-    if (is_cut_off_ && is_leaving_) {
-      for (const auto& [name, supervisor] : running_)
+      if (!members.votes.may_keep() || (is_cut_off_ && is_leaving_))
         caf::anon_send_exit(supervisor.control, caf::exit_reason::user_shutdown);
     }
-    elect([&](auto& election) { election.set_roster(members); });
   }
   void on_message(const node_id& sender, bytes message) override {
     if (const auto status = wire::read_fields<shards::singleton_status>(message.view()))

@@ -290,7 +290,8 @@ standing host_votes::judge(const survey& side, time_point now) {
   };
   const bool had_lease =
       std::exchange(has_lease_, is_member_ && list_.hosts.share_of(backs) >= share::half);
-  if (has_lease_) leased_at_ = now;
+  // One host has no beats, so its last judgement may be hours old.
+  if (has_lease_ || (had_lease && is_on_one_host_)) leased_at_ = now;
   if (had_lease && !has_lease_) {
     has_lapsed_ = true;
     lost_at_ = now;
@@ -424,7 +425,8 @@ bool host_votes::update(time_point now, std::uint64_t wall_microseconds) {
     lost_at_ = now;
     paused(now);
   }
-  const verdict old_verdict = verdict_;
+  // This runs for each message of a service, and the copy allocates the names of all voters.
+  const auto old_verdict = wake_ <= now ? std::optional(verdict_) : std::nullopt;
   while (wake_ <= now) {
     wake_ = time_point::max();
     follow_mode(now);
@@ -454,7 +456,7 @@ bool host_votes::update(time_point now, std::uint64_t wall_microseconds) {
     const bool is_alone = !is_awake_ || peers_.empty();
     alert_until_ = is_alone ? time_point::max() : now + pause_intervals * settings_.interval;
   }
-  return std::exchange(has_side_changed_, false) || verdict_ != old_verdict;
+  return std::exchange(has_side_changed_, false) || (old_verdict && verdict_ != *old_verdict);
 }
 
 void host_votes::send(time_point now) {
