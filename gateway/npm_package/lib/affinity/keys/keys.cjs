@@ -458,7 +458,7 @@ class Keys {
   }
 
   /**
-   * Like `active`, but it waits for the end of a vote or a handover, for the lease and for `load`. Throws a `Refusal` if that fails.
+   * Like `active`, but it waits for a vote, a handover, the lease and `load`. Throws a `Refusal` if that fails.
    * @type {(key: string) => Promise<HeldKey | undefined>}
    */
   async own(key) {
