@@ -177,8 +177,8 @@ class [[nodiscard]] completion {
       {
         const std::lock_guard lock(mutex);
         forgotten = true;
-        waiting = nullptr;
         coroutine = resumed_later.lock();
+        waiting = nullptr;  // As the last owner, it would destroy the coroutine a second time.
       }
       if (coroutine) coroutine->forget();
     }
