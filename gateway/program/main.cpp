@@ -286,16 +286,20 @@ bool recovers_only_stops(const config::settings& settings) {
          !settings.server.cluster.listen.empty();
 }
 
+void open_folders(gossamer::cluster_options& cluster, const config::settings& settings) {
+  // A failure is ignored here, because the server logs each file that it cannot save in the folder.
+  if (std::error_code ignored; !cluster.state_dir.empty())
+    std::filesystem::create_directories(cluster.state_dir, ignored);
+  cluster.host_dir = config::open_host_folder(settings);
+}
+
 int serve(const cli::command_line& line, const gossamer::logger& log,
           const gossamer::stop_signals& signals) {
   const auto& effective = line.config;
   const auto& settings = effective.values();
   gossamer::detail::raise_fd_limit(log);
   auto options = server_options(settings, log);
-  // A failure is ignored here, because the server logs each file that it cannot save in the folder.
-  if (std::error_code ignored; !options.cluster.state_dir.empty())
-    std::filesystem::create_directories(options.cluster.state_dir, ignored);
-  options.cluster.host_dir = config::open_host_folder(settings);
+  open_folders(options.cluster, settings);
   options.store = store_of(settings);
   std::optional<int> passed_fd;  // A listening socket from systemd or `gossamer cluster`.
   gossamer::detail::take_over(options.notify, passed_fd);

@@ -21,7 +21,8 @@ async function hostsBehindNginx(stage, options, program = stage.program) {
   const hosts = [];
   for (let i = 0; i < 3; ++i) {
     const flags = [`--name=web${i}-`, '--roll-in-place', ...hosts.map((one) => `--cluster-join=127.0.0.1:${one.cluster_port}`)];
-    hosts.push(stage.own(await Fleet.launch(1, flags, [program], { ...secret, ...variables({ lanes: 1, ...options }) }), { mayEnd: true }));
+    const fleet = await Fleet.launch(1, flags, [program], { ...secret, ...variables({ lanes: 1, ...options }) });
+    hosts.push(stage.own(fleet, { mayEnd: true }));
   }
   for (const host of hosts) host.peers = () => hosts.filter((one) => one !== host && one.alive()).flatMap(({ nodes }) => nodes);
   await hosts[0].formed();
@@ -49,7 +50,9 @@ async function assertNothingLost(entrance, clients, change) {
   const newsOf = (client) => client.events.filter(([name]) => name === 'news');
   await until(() => clients.every((client) => !client.recovered || newsOf(client).length >= sent.length), 'the last event');
   // Calls that different nodes have accepted have no order.
-  for (const client of clients) assert.deepEqual(newsOf(client).toSorted((a, b) => a[1] - b[1]), sent, `violation: ${client.ends}`);
+  for (const client of clients) {
+    assert.deepEqual(newsOf(client).toSorted((a, b) => a[1] - b[1]), sent, `violation: ${client.ends}`);
+  }
   assert.ok(clients.some((client) => client.recovered));
   for (const client of clients) client.events.length = 0;
 }
@@ -57,7 +60,8 @@ async function assertNothingLost(entrance, clients, change) {
 for (const [what, signal] of [['stops', 'SIGTERM'], ['rolls its only node', 'SIGHUP']]) {
   scene(`a host that ${what} closes its port, so no call and no client waits for its drain`, async (stage) => {
     const { hosts: [host], nginx } = await hostsBehindNginx(stage, { drain_time: never_ms });
-    const holders = await connectUsers(stage, host, 10, { transports: ['websocket'], reconnection: false }); // They prolong the drain.
+    // These clients prolong the drain.
+    const holders = await connectUsers(stage, host, 10, { transports: ['websocket'], reconnection: false });
     const [node] = host.pids();
     host.signal(signal);
     await until(async () => !await isOpen(host), 'the close of the port');
@@ -91,7 +95,8 @@ scene('JavaScript clients behind nginx miss nothing while hosts roll and stop', 
 });
 
 for (const flags of [[], ['--roll-in-place']]) {
-  scene(`JavaScript clients of a shared port miss nothing in a roll ${flags.length > 0 ? 'in place' : 'with replacements'}`, async (stage) => {
+  const manner = flags.length > 0 ? 'in place' : 'with replacements';
+  scene(`JavaScript clients of a shared port miss nothing in a roll ${manner}`, async (stage) => {
     const fleet = await stage.fleet(flags, variables({}));
     await assertNothingLost(fleet, await connectUsers(stage, fleet, 18), () => fleet.roll());
   });
@@ -108,7 +113,8 @@ async function throughFront(stage, owner, front) {
       client.pipe(node).pipe(client);
     });
   }
-  const proxy = net.createServer((client) => pass(client.on('error', () => {}), count++ === 0 ? owner : front)).listen(0, '127.0.0.1');
+  const proxy = net.createServer((client) => pass(client.on('error', () => {}), count++ === 0 ? owner : front))
+    .listen(0, '127.0.0.1');
   await once(proxy, 'listening');
   stage.after(() => proxy.close());
   return { url: `http://127.0.0.1:${proxy.address().port}` };

@@ -75,14 +75,15 @@ async function awaitDeliveries() {
   }
 }
 
-// A node that writes its pid into this file is killed between two calls, because a crash takes the calls along that it interrupts.
+// A node that writes its pid into this file is killed between two calls, because a crash loses the calls that it interrupts.
 let clientsOfCrashed = 0;
 async function crashIfAsked() {
   const pid = fs.existsSync('/run/crash') ? Number(fs.readFileSync('/run/crash', 'utf8')) : 0;
   if (pid === 0) return;
   fs.renameSync('/run/crash', '/run/crashed');
   await awaitDeliveries();
-  const metrics = execFileSync('nsenter', [`--net=/proc/${pid}/ns/net`, 'curl', '-sS', 'http://127.0.0.1:9464/metrics'], { encoding: 'utf8' });
+  const metrics = execFileSync('nsenter', [`--net=/proc/${pid}/ns/net`, 'curl', '-sS', 'http://127.0.0.1:9464/metrics'],
+    { encoding: 'utf8' });
   clientsOfCrashed = Number(/^gossamer_sockets(?:\{.*\})? (\d+)/m.exec(metrics)[1]);
   process.kill(pid, 'SIGKILL');
   for (const deadline = Date.now() + PATIENCE_MS; fs.existsSync(`/proc/${pid}`) && Date.now() < deadline;) await sleep(10);
@@ -97,5 +98,7 @@ for (let number = 0; !process.stdin.readableEnded && number < 100_000; ++number)
   await sleep(50);
 }
 await awaitDeliveries();
-console.log(JSON.stringify({ confirmed: confirmed.length, failed, missed: missedCount(), recoveries: recoveryCount, problems, clientsOfCrashed }));
+console.log(JSON.stringify({
+  confirmed: confirmed.length, failed, missed: missedCount(), recoveries: recoveryCount, problems, clientsOfCrashed,
+}));
 process.exit(0);

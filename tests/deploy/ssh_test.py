@@ -144,7 +144,8 @@ class Deployment(unittest.TestCase):
         keys = {'web1': f'address=10.99.0.1 {flags}', 'web2': f'address=web2.test spare-port=7950 {flags}',
                 'web3': f'address=10.99.0.3 nodes=1 {flags}'}
         self.list_hosts(keys)
-        self.assertRegex(self.call('ann', 'up'), r'(?s)made the secret.*ready and linked: 5\n.*web3: its nodes do not survive a reboot')
+        self.assertRegex(self.call('ann', 'up'),
+                         r'(?s)made the secret.*ready and linked: 5\n.*web3: its nodes do not survive a reboot')
         audience = self.listen('backend', ADDRESSES)
 
         secret = (self.hosts.state('web1') / 'secret').read_text()

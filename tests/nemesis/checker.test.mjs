@@ -186,7 +186,8 @@ const accepted = {
   'an answer without a node that was never met': [cut, lateStart, answers({ count: 0 })],
   'an answer without a node whose hold has ended': [cut, shortHold, answers({ count: 0 })],
   'a slot that is gone just after its restart': [ends(true, 8000, 1), starts('n1.2', 9500), answers({ gone: ['n1'] })],
-  'a read without a call that a merge has dropped': [cut, shortHold, keeps('memory', 1), counted, reads('memory', 35_000, 'memory 1')],
+  'a read without a call that a merge has dropped':
+    [cut, shortHold, keeps('memory', 1), counted, reads('memory', 35_000, 'memory 1')],
   'the loss of the entities that move to a new slot in a cut': [cut, grows(2), keeps('memory'), secondLoss],
   'an unclean stop beside a dead peer': [ends(true, 12_000, 1), uncleanStop],
   'a node that stops as the last one, because all others refuse it':

@@ -27,7 +27,9 @@ const workloads = [
 ];
 const pools = { idle: 'no pool', busy: 'a pool on the lanes', detached: 'a pool of detached actors' };
 const handles = { direct: 'the actor itself', singleton: '`singleton`', 'any-of': '`any_of` and a supervisor' };
-const supervised = { request: 'a single request', burst: 'a request in a burst', jobs: 'a job of 20 µs', stream: 'a text in a stream' };
+const supervised = {
+  request: 'a single request', burst: 'a request in a burst', jobs: 'a job of 20 µs', stream: 'a text in a stream',
+};
 const echo_count = 200;
 
 const settings = startBenchmark({

@@ -21,7 +21,7 @@ function lostIn(timeline, round) {
   return callsOf(timeline).filter((call) => isOwed(call) && !keeps(round, call));
 }
 
-/** An answered append stays at its position, and an answered timer fires. A partition excuses a loss only if it outlasts the hold. */
+/** An answered append stays at its position, and an answered timer fires. Only a partition beyond the hold may lose it. */
 export function* lostChanges(timeline) {
   for (const round of audited(timeline)) {
     for (const change of lostIn(timeline, round)) {
@@ -41,7 +41,8 @@ export function* minorityAnswers(timeline) {
     if (!partition) continue;
     const { from, to, sideOf } = partition;
     const hostCountOf = (boots) => new Set(boots.map((id) => timeline.boot(id).host)).size;
-    for (const call of timeline.calls.filter((one) => !one.error && one.sentAt > from + timeline.lease_ms && one.answeredAt < to)) {
+    const isLate = ({ error, sentAt, answeredAt }) => !error && sentAt > from + timeline.lease_ms && answeredAt < to;
+    for (const call of timeline.calls.filter(isLate)) {
       const count = hostCountOf(ids.filter((boot) => sideOf({ boot }) === sideOf(call)));
       if (2 * count < hostCountOf(ids)) yield `a side of ${count} hosts answered the ${describe(call)}`;
     }

@@ -140,7 +140,8 @@ function awaitsHost(timeline, { app, sentAt, answeredAt }) {
     return boot.endingAt < answeredAt && sentAt < knownAt && timeline.endedAbruptly(boot);
   });
   const copyCount = { memory: 1, copied: 2, store: Infinity }[app];
-  return absent.length >= copyCount || absent.some(({ endingAt }) => timeline.logged(app, waitLine, endingAt, answeredAt).length > 0);
+  return absent.length >= copyCount ||
+    absent.some(({ endingAt }) => timeline.logged(app, waitLine, endingAt, answeredAt).length > 0);
 }
 
 /** A call at a ready node succeeds, also while other nodes join or stop in good order. */

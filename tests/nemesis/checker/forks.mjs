@@ -6,7 +6,7 @@ import { overlaps } from './timeline.mjs';
 export const soleFault = ({ faults, started, ended }) =>
   (faults.length === 1 && started.length + ended.length === 0 ? faults[0] : null);
 
-/** Whether a shard of logs may have had two owners between these times. A node that was only paused has answered nothing alone. */
+/** Whether a log may have had two owners between these times. A node that was only paused has answered nothing alone. */
 export const mayFork = (timeline, app, from, to) =>
   soleFault(timeline.roundAt(from))?.kind !== 'pause' && timeline.maySplit(app, from, to);
 

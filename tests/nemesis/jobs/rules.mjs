@@ -1,7 +1,7 @@
 // Judges the history of a cluster with different jobs. Each rule yields a sentence for each violation. Times are in milliseconds.
 //
-// A history has `instances` of the singleton { fence, from, to, handledAt }, the `calls` of the front nodes { kind, id, sender, key,
-// from, to, error }, the ids that actors have `handled` in their order, the final `ledgers` by key, and
+// A history has `instances` of the singleton { fence, from, to, handledAt }, the `calls` of the front nodes
+// { kind, id, sender, key, from, to, error }, the ids that actors have `handled` in their order, the final `ledgers` by key, and
 // `faults` { kind, from, to }.
 
 export const restart_ms_max = 15_000;

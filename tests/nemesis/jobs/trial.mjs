@@ -175,7 +175,8 @@ export class JobsTrial extends Hosts {
     const records = this.#records.filter(({ name }) => ['dispatch', 'price', 'note'].includes(name));
     const { calls, faults, instances } = this;
     for (const instance of instances) {
-      const isOwn = ({ name, node, at }) => name !== 'price' && node === instance.node && at > instance.from && !(at > instance.to);
+      const isOwn = ({ name, node, at }) =>
+        name !== 'price' && node === instance.node && at > instance.from && !(at > instance.to);
       instance.handledAt = records.findLast(isOwn)?.at;
     }
     return violationsIn({ calls, faults, instances, handled: records.map(({ subject }) => subject), ledgers });

@@ -13,7 +13,7 @@ const three = ['n0', 'n1', 'n2'];
 const quietRooms = 40;
 const handoverTime_ms = 10_000; // This is the default of cluster_handover_time.
 
-/** Cuts the smaller `side` off under load. Once the sides have given each other up, both publish to all rooms and try to append. */
+/** Cuts the smaller `side` off under load. Once the sides have given each other up, both publish and try to append. */
 function partition(trial, side) {
   const sides = [side, allBut(...side)];
   return trial.round(() => trial.disturb('cut', ...sides, () => Promise.all(sides.map(async (slots) => {
