@@ -93,7 +93,6 @@ struct Versions : ::testing::Test {
   options node(void (*types)(caf::actor_system_config&)) {
     options settings;
     settings.cluster.listen = "memory";
-    settings.cluster.machine = "one";
     settings.actor_system = types;
     return supervision::logging_to(log, settings);
   }
