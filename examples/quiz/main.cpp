@@ -112,7 +112,7 @@ int main() {
   if (const char* folder = std::getenv("CLIENT_DIR")) options.client_dir = folder;
   gossamer::server io(options);
   const char* round_ms = std::getenv("ROUND_MS");
-  const auto games = define_games(io, round_ms != nullptr ? 1ms * std::atoi(round_ms) : 10s);
+  const auto games = define_games(io, round_ms != nullptr ? 1ms * std::stoi(round_ms) : 10s);
 
   io.on(
       "enter",

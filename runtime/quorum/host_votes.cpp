@@ -164,7 +164,7 @@ void host_votes::declare_ended(const std::set<std::string>& hosts,
   std::erase_if(voters, [&hosts](const std::string& name) { return hosts.contains(name); });
   voters.insert(settings_.host);
   is_awake_ = true;
-  found(std::move(voters));
+  found(voters);
 }
 
 std::optional<saved_votes> host_votes::take_unsaved() {
@@ -365,7 +365,7 @@ vote_state host_votes::own_state(const survey& side, time_point now) {
 
 // -- the list -------------------------------------------------------------------------------------
 
-void host_votes::found(std::set<std::string> voters) {
+void host_votes::found(const std::set<std::string>& voters) {
   list_.stamp = {std::max(wall_microseconds_, list_.stamp.founded + 1), {0, self_.id.low}};
   list_.hosts = {{voters.begin(), voters.end()}};
   wake_ = time_point::min();

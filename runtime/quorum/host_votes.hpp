@@ -166,7 +166,7 @@ class host_votes {
   [[nodiscard]] bool may_found(const survey& side, time_point now);
   [[nodiscard]] vote_state own_state(const survey& side, time_point now);
   void lead(const survey& side, time_point now);
-  void found(std::set<std::string> voters);
+  void found(const std::set<std::string>& voters);
   void send(time_point now);
 
   const vote_settings settings_;

@@ -269,6 +269,7 @@ struct workload {
 
 }  // namespace
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the benchmark with its text.
 int main(int count, char** words) {
   const std::vector<std::string> arguments(words + 1, words + count);
   if (arguments.size() < 2) end_with("usage: actor_workloads gossamer|caf WORKLOAD [PORT]", 2);

@@ -36,7 +36,7 @@ class choices {
   std::uint64_t number_;
   std::uint64_t rest_;
 };
-constexpr std::uint64_t plan_count = 7 * 16;
+constexpr std::uint64_t plan_count = 7UZ * 16;
 constexpr std::uint64_t victims_count = 6;
 
 /// Returns a cluster whose hosts have all been voters for a while, at some moment of a beat.
@@ -323,6 +323,7 @@ struct search {
   vote_world (*run)(choices);
   std::uint64_t case_count;
 };
+// NOLINTNEXTLINE(readability-identifier-naming): GoogleTest chooses the name
 void PrintTo(const search& subject, std::ostream* output) {
   *output << subject.name;
 }
@@ -332,12 +333,12 @@ constexpr std::array searches{
     search{"singles", single_fault, plan_count * single_count},
     search{"pairs", two_faults, plan_count * single_count * delays_ms.size() * single_count},
     search{"many", many_faults, 100'000},
-    search{"shifts", shifting_cuts, 16 * 8 * delays_ms.size() * 8},
-    search{"changes", cut_in_change, 2 * 16 * 2 * 32 * 16 * 2 * 2},
+    search{"shifts", shifting_cuts, 16UZ * 8 * delays_ms.size() * 8},
+    search{"changes", cut_in_change, 2UZ * 16 * 2 * 32 * 16 * 2 * 2},
     search{"rolls", roll, plan_count * 3 * 2 * 3 * 4},
     search{"scales", scale, plan_count * 16},
     search{"restarts", full_restart, plan_count * 18},
-    search{"starts", first_start, 5 * 16 * 2},
+    search{"starts", first_start, 5UZ * 16 * 2},
     search{"losses", lost_majority, 6 * 16 * 4},
     search{"seeds", cut_seeds, 4 * 16 * delays_ms.size()},
     search{"merges", merge, plan_count * 12}};

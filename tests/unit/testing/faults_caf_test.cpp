@@ -18,6 +18,7 @@ struct tally {
 BOOST_DESCRIBE_STRUCT(tally, (), (count))
 constexpr gossamer::event<int()> count_up{"count up"};
 
+// NOLINTNEXTLINE(readability-identifier-naming): it names the suite
 struct TestFaults : ::testing::Test {
   // A stop would wait in real time for the nodes that a case has left missing.
   void TearDown() override {

@@ -89,6 +89,7 @@ void add_types(caf::actor_system_config& config) {
   config.add_message_type<everything>("everything");
 }
 
+// NOLINTNEXTLINE(readability-identifier-naming): it names the suite
 struct Versions : ::testing::Test {
   options node(void (*types)(caf::actor_system_config&)) {
     options settings;
@@ -265,6 +266,7 @@ using greeter = caf::typed_actor<caf::replies_to<std::string>::with<std::string>
                                  caf::replies_to<caf::get_atom, int>::with<std::string>>;
 using counter = greeter::extend<caf::replies_to<caf::put_atom, int>::with<std::string>>;
 
+// NOLINTNEXTLINE(readability-identifier-naming): it names the suite
 struct GrownHandles : Versions {
   static greeter::behavior_type old_actor() {
     return {[](const std::string&) { return "old"; }, [](caf::get_atom, int) { return "old"; }};
