@@ -56,7 +56,8 @@ class Loader {
     entry.isLoaded = await within(result, loadMs).catch((cause) => {
       throw new Refusal('rule', cause);
     }) ?? false;
-    if (entry.isLoaded) return;
+    // A key that has lapsed meanwhile may be changed by another worker.
+    if (entry.isLoaded) return entry.tenure.isLapsed ? this.unload(entry) : undefined;
     const failure = new Error(`load has not ended within ${loadMs} ms`);
     result.then(() => this.#onStale(key), () => {});
     controller.abort(failure);

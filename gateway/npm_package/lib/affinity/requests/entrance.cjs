@@ -251,7 +251,7 @@ class Entrance {
   }
 
   /**
-   * A body parser calls the route at the end of the body. If the key is released during the upload, that waits for a load.
+   * A body parser calls the route at the end of the body. If the key or the lease ends during the upload, that waits too.
    * @type {(request: any, entry: HeldKey, member: import('../keys/keys.cjs').Member) => void}
    */
   #delayBodyEnd(request, entry, member) {
@@ -259,7 +259,7 @@ class Entrance {
     /** @type {Promise<unknown> | undefined} */
     let loading;
     wrap(request, 'emit', (_, emit, args) => {
-      if (args[0] === 'end' && member.isPending() && keys.needsLoad(entry)) loading = keys.own(entry.key);
+      if (args[0] === 'end' && member.isPending() && keys.mustWait(entry)) loading = keys.own(entry.key);
       if (!loading) return emit.apply(request, args);
       // The event `close` must not overtake the end. After a failure, only that event follows.
       loading.then(() => callApplication(() => emit.apply(request, args)), (failure) => {
