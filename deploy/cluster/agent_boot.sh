@@ -2,16 +2,17 @@
 # The part of agent.sh that starts the nodes again after a reboot. A user unit of systemd runs the file `start`, as long as that exists.
 # shellcheck disable=SC2154  # agent.sh sets the variables
 
-# Prints a script that starts the running supervisor again, with its folder, its variables and its arguments.
+# Prints a script that starts the running supervisor again, with its folder, its variables and its arguments. The variables of
+# the operator's shell may hold tokens, so only those that configure a node are saved.
 start_script() {
-  local variables variable
+  local variables variable kept='^(GOSSAMER_[A-Z0-9_]+|XDG_[A-Z_]+|[A-Z]+_DIRECTORY|PATH|HOME|TMPDIR|LD_LIBRARY_PATH)='
   # A program with capabilities hides its folder and its variables.
   mapfile -d '' variables 2> /dev/null < "/proc/$pid/environ" || mapfile -t variables < <(variables_for "$release")
   printf '#!%s\nstate=%q\n' "$BASH" "$state"
   declare -f pids_of_sockets pid_of
   echo 'if pid_of; then exit 0; fi'
   for variable in "${variables[@]}"; do
-    if [[ $variable =~ ^[A-Za-z][A-Za-z0-9_]*= && $variable != SSH_* ]]; then printf 'export %q\n' "$variable"; fi
+    if [[ $variable =~ $kept ]]; then printf 'export %q\n' "$variable"; fi
   done
   printf 'umask 077 && cd %q && echo $$ > %q || exit 1\n' "$(readlink "/proc/$pid/cwd" || pwd)" "$state/pid"
   printf 'exec %s>> %q 2>&1 < /dev/null\n' "$(printf '%q ' "$supervisor" cluster "${arguments[@]}")" "$log"

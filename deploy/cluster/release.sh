@@ -109,7 +109,7 @@ check_archives() {
     [[ $machine == "$newest_machine" ]] || newest_machine=$machine newest_sum=$sum newest_name=$name
     [[ $sum != "$newest_sum" ]] || continue
     say "${host[i]} has missed the latest archive, whose SHA-256 begins with ${newest_sum:0:12}." \
-      "Run roll.sh${inventory:+ --inventory $inventory} --install $newest_name" >&2
+      "Unless you have undone that one with --back, run roll.sh${inventory:+ --inventory $inventory} --install $newest_name" >&2
     code=1
   done < <(for i in "${!host[@]}"; do
     field "$i" survey release | while read -r part sum time name; do

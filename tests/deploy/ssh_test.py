@@ -199,7 +199,7 @@ class Deployment(unittest.TestCase):
         for script in ('up', 'status'):
             output = self.call('ben', script, code=1)
             self.assertRegex(output, rf'(?s)web1: [^\n]*runs the archive {first} .*web2: [^\n]*runs the archive {second} ')
-            self.assertRegex(output, rf'web1 has missed the latest archive.*Run roll.sh --inventory \S+ --install {second}\n')
+            self.assertRegex(output, rf'web1 has missed the latest archive.*run roll.sh --inventory \S+ --install {second}\n')
         self.call('ben', 'roll', '--install', second)
         self.call('ben', 'status')
 
