@@ -475,9 +475,13 @@ bool key_table::has_won(const std::string& key, const pending_key& pending) {
     if (other.node != self_ && is_obstacle(other)) return false;
   }
   std::size_t silent_count = 0;
+  std::size_t new_count = 0;
   for (auto& [id, peer_state] : peers_) {
     // A new peer has no keys yet, and may take longer to meet than a made key can wait.
-    if (pending.is_made() && !peer_state.is_synced && !peer_state.is_senior) continue;
+    if (pending.is_made() && !peer_state.is_synced && !peer_state.is_senior) {
+      ++new_count;
+      continue;
+    }
     if (const auto vote = pending.votes.find(id); vote != pending.votes.end()) {
       if (!vote->second) return false;
       continue;
@@ -485,7 +489,10 @@ bool key_table::has_won(const std::string& key, const pending_key& pending) {
     if (!is_silent(id, peer_state, pending.claimed_at)) return false;
     ++silent_count;
   }
-  return is_majority_without(silent_count) &&
+  // But it may vote for a silent peer's claim, so it is no part of a majority against that peer.
+  const bool is_split = silent_count != 0 || std::ranges::any_of(departures_ | std::views::values,
+                                                                 &departure::was_silent);
+  return is_majority_without(is_split ? silent_count + new_count : 0) &&
          has_most_hosts([&pending](const node_id& id) { return pending.votes.contains(id); });
 }
 

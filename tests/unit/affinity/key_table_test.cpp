@@ -134,6 +134,18 @@ TEST(KeyTable, ANewNodeDoesNotDelayTheMadeKeysOfOthers) {
   EXPECT_EQ(nodes.answer(nodes.locate(0, "game", lookup_mode::make)), nodes.held_by(0));
 }
 
+TEST(KeyTable, ANewNodeCompletesNoMajorityBeforeItHasVoted) {
+  table_network nodes(2);
+  nodes.stalls = {{0, 1}, {1, 0}, {0, 2}, {2, 0}};
+  nodes.locate(0, "game", lookup_mode::make);
+  nodes.locate(1, "game");
+  nodes.run(key_table::vote_timeout + 20ms);
+  nodes.add();
+  nodes.join_all();
+  nodes.run();
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
 TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstMadeKey) {
   table_network nodes(3);
   nodes[2].is_frozen = true;
