@@ -116,9 +116,9 @@ INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Affinity, PlantedDefect,
-                         ::testing::Values(planting{501, 244}, planting{502, 1}, planting{503, 3},
-                                           planting{504, 1}, planting{505, 1}, planting{506, 1},
-                                           planting{507, 1}),
+                         ::testing::Values(planting{501, 244}, planting{502, 12}, planting{503, 3},
+                                           planting{504, 1}, planting{505, 1}, planting{506, 59},
+                                           planting{507, 14}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {
