@@ -290,6 +290,20 @@ for (const [place, layout] of costlyLayouts) {
       assert.deepEqual([codes, socket.recovered, await holds(front, code)], [[], true, false]);
     }));
 
+    it('loses the keys whose codes it has withheld, although it succeeds later', shared(async (arena, front, other) => {
+      const [keys, client] = [range(2).map(newKey), await arena.connect(front)];
+      const codes = codesOf(client);
+      // The thread waits for the first key in vain, and does not wait for the second.
+      await without(arena, other, [front], () =>
+        front.run(({ socketOf }, id, keys) => keys.forEach((code) => socketOf(id).emit('created', { code })), client.id, keys));
+      await disconnected(client);
+      assert.deepEqual(codes, []);
+      for (const key of keys) {
+        await recorded(front, key, 'keyLost');
+        await waitFor(() => claim(other, key), 'the free key');
+      }
+    }));
+
     it('is not overtaken by io.emit, and refuses further keys at once', shared(async (arena, front, ...others) => {
       const clients = await each([front, others[0]], (worker) => arena.connect(worker));
       const codes = clients.map((client) => codesOf(client));

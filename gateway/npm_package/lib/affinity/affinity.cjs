@@ -212,6 +212,7 @@ class Affinity {
       const entry = this.keys.held.get(key);
       if (entry) for (const route of routes) guard(route.router.conn, () => route.join(entry));
       if (!entry?.isUnconfirmed) return false;
+      entry.isWithheld = true;
       this.collisions.cutOff(formerReceiver ? [formerReceiver] : routes.map(({ router }) => router.conn), receivers.audience);
       return true;
     };

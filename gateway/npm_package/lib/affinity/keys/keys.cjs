@@ -59,6 +59,8 @@ class HeldKey {
   vote;
   /** True from the start of that vote until it is won. The thread usually waits that long. */
   isUnconfirmed = false;
+  /** True if its code has been kept from its receivers meanwhile, so that a win comes too late. */
+  isWithheld = false;
   /** @type {Condition | undefined} */
   changes;
   dueAt = Infinity;
@@ -257,11 +259,11 @@ class Keys {
   /** @type {(entry: HeldKey, claimant: Claimant) => Promise<Refusal | undefined>} */
   async #vote(entry, claimant) {
     entry.isUnconfirmed = true;
-    const location = await this.#search.make(entry.key, claimant, () => { entry.isUnconfirmed = false; });
-    const hasHolder = location?.result === lookupResults.held;
+    const location = await this.#search.make(entry.key, claimant, () => { entry.isUnconfirmed = entry.isWithheld; });
+    const hasHolder = location?.result === lookupResults.held && location.worker !== this.#workers.ownId;
     entry.vote = undefined;
-    if (!location || !entry.isUnconfirmed) return void this.#step(entry, { kind: 'win' });
-    const refusal = Refusal.ofLookup(location.result);
+    if (!entry.isUnconfirmed) return void this.#step(entry, { kind: 'win' });
+    const refusal = Refusal.ofLookup(location?.result ?? lookupResults.unavailable);
     if (hasHolder) this.report('conflict', entry.key, undefined, location.worker);
     else this.noteRefusal(refusal, entry.key);
     reportLoss(entry.key, hasHolder ? undefined : refusal);
