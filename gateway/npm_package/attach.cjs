@@ -157,9 +157,7 @@ class Gossamer extends EventEmitter {
 
   /** @param {unknown} key */
   holds(key) {
-    const heldKeys = this.#integration?.affinity?.keys.held;
-    const entry = heldKeys?.get(asKey(key));
-    return heldKeys ? entry?.isSaved === false && !entry.tenure.isLapsed : this.#ownKeys.has(asKey(key));
+    return this.#integration?.affinity?.keys.holds(asKey(key)) ?? this.#ownKeys.has(asKey(key));
   }
 
   keys() {

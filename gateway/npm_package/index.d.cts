@@ -118,7 +118,8 @@ export interface Gossamer<OwnKey extends Key = string> {
   release(key: Key): void;
   /**
    * True if this worker holds the key. In a handover, it is false from the call of `save` on, and also while this worker
-   * is cut off from most hosts.
+   * is cut off from most hosts. After the worker or its child has stood still for over 3 s, it is false until the child has
+   * confirmed its lease, so false does not mean that the key is lost; `keyLost` says that.
    */
   holds(key: Key): boolean;
   /** The keys that this worker holds. */

@@ -1,9 +1,11 @@
 // No key has two holders while hosts are silent, because the hosts vote.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { sumIn } from '../../lib/launcher.mjs';
+import { sumIn, temporaryFolder } from '../../lib/launcher.mjs';
 import { waitFor } from '../../lib/wait.mjs';
-import { alone, claim, disconnected, freeze, gameAt, holds, keyAt, metricBecomes, newKey, recorded } from './lib.mjs';
+import {
+  alone, answerTo, atGate, claim, disconnected, freeze, gameAt, holds, keyAt, metricBecomes, newKey, recorded,
+} from './lib.mjs';
 
 const hosts = { hasHosts: true, env: { GOSSAMER_CLUSTER_PROFILE: 'fast' } };
 const cause = 'the key is unavailable, because too few hosts are reachable';
@@ -50,17 +52,61 @@ describe('partitions', { concurrency: 2 }, () => {
     alone({ ...hosts, env: { ...hosts.env, GOSSAMER_CLUSTER_HOLD_TIME: '2s' } }, async (arena, taker, sleeper) => {
       const player = await playerAt(arena, sleeper);
       const { key } = player;
+      await sleeper.run(({ gossamer, hooks }, key) => void setInterval(() => {
+        const now = process.hrtime.bigint();
+        if (gossamer.holds(key)) hooks.heldAt = now;
+      }, 10).unref(), key);
+      await waitFor(() => sleeper.run(({ hooks }) => hooks.heldAt), 'the timer');
       const resume = freeze(arena, sleeper);
       const lateMove = assert.rejects(player.ask('worker'), /disconnected/);
       await waitFor(() => claim(taker, key).catch(() => false), 'the free key');
       assert.equal(await (await arena.connect(taker)).ask('play', key, 'new'), 1);
       await metricBecomes(1, [taker], 'abandoned_keys_total');
-      const lateAnswer = answerOf(arena, sleeper, key);
+      const [lateAnswer, resumedAt] = [answerOf(arena, sleeper, key), process.hrtime.bigint()];
       resume();
       await Promise.all([lateMove, recorded(sleeper, key, 'keyLost')]);
       assert.notEqual(await lateAnswer, '200 ["old"]');
       await answerBecomes('200 ["new"]', arena, sleeper, key);
+      assert.ok(await sleeper.run(({ hooks }) => hooks.heldAt) < resumedAt, 'holds was true after the takeover');
     }));
+
+  it('a load during which the lease has lapsed runs again', alone({ ...hosts, storage: temporaryFolder() },
+    async (arena, loner, ...others) => {
+      await playerAt(arena, loner);
+      await loner.run(({ hooks, gate }) => { hooks.load = (key) => gate(key).opened; });
+      const [endsOutside, endsAfterwards] = [newKey(), newKey()];
+      for (const key of [endsOutside, endsAfterwards]) {
+        claim(loner, key).catch(() => {});
+        await atGate(loner, key);
+      }
+      const resume = freeze(arena, ...others);
+      await answerBecomes(`503 ${cause}`, arena, loner, newKey());
+      await loner.run(({ gate }, key) => gate(key).open(), endsOutside);
+      resume();
+      await waitFor(() => holds(loner, endsAfterwards), 'the next lease');
+      await arena.openGate(endsAfterwards);
+      for (const key of [endsOutside, endsAfterwards]) {
+        await answerBecomes('200 []', arena, loner, key);
+        assert.equal((await recorded(loner, key, 'load')).length, 2);
+      }
+    }));
+
+  it('the end of an upload waits for the lease', alone({ count: 2 }, async (arena, holder) => {
+    const key = await keyAt(holder);
+    await holder.run(({ gossamer, record }, key) => void process.once('case', (request, response) => {
+      request.on('data', () => record(key, 'data')).on('end', () => response.end(String(gossamer.holds(key))));
+    }), key);
+    const upload = arena.begin(holder, `/new-case?game=${key}`, { method: 'POST', headers: { 'content-length': 2 } });
+    const answer = answerTo(upload);
+    upload.write('a');
+    await recorded(holder, key, 'data');
+    const resume = arena.stage.pause(holder.child());
+    await waitFor(async () => !await holds(holder, key), 'the end of the lease');
+    upload.end('b');
+    await recorded(holder, key, 'data', 2);
+    resume();
+    assert.equal(String((await answer).body), 'true');
+  }));
 
   it('one of two hosts keeps its games, and takes no key', alone({ ...hosts, count: 2 }, async (arena, survivor, victim) => {
     const [player, foreignKey] = [await playerAt(arena, survivor), await keyAt(victim)];

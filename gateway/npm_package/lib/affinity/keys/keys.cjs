@@ -446,6 +446,12 @@ class Keys {
     return entry.life.phase !== 'ended';
   }
 
+  /** @param {string} key may have its state created or changed here */
+  holds(key) {
+    const entry = this.held.get(key);
+    return entry?.isSaved === false && this.#lease.covers(entry);
+  }
+
   /** @type {(entry: HeldKey) => boolean} true if the key has members, or has just had some */
   isAttended({ life }) {
     return life.memberCount > 0 || this.#checks.now < life.idleAt;
@@ -476,11 +482,6 @@ class Keys {
   /** @type {(entry?: HeldKey) => boolean} true if its traffic must wait for `own` */
   mustWait(entry) {
     return entry !== undefined && (this.#loader.isDue(entry) || !this.#lease.covers(entry)) && this.isHeld(entry);
-  }
-
-  /** @type {(entry?: HeldKey) => boolean} true if the rule `load` has to run before its next traffic */
-  needsLoad(entry) {
-    return entry !== undefined && this.#loader.isDue(entry) && this.isHeld(entry);
   }
 
   /** @param {HeldKey} entry has a member meanwhile, so that it stays here */

@@ -50,14 +50,14 @@ class Loader {
   /** @param {HeldKey} entry */
   async #run(entry) {
     if (this.awaitsWrites(entry)) await waitWhile(() => this.awaitsWrites(entry));
-    const [{ key }, controller] = [entry, new AbortController()];
+    const [{ key, tenure }, controller] = [entry, new AbortController()];
     const result = Promise.try(() => this.#rules.load?.(applicationKey(this.#rules, key), controller.signal))
       .then(() => true);
     entry.isLoaded = await within(result, loadMs).catch((cause) => {
       throw new Refusal('rule', cause);
     }) ?? false;
-    // A key that has lapsed meanwhile may be changed by another worker.
-    if (entry.isLoaded) return entry.tenure.isLapsed ? this.unload(entry) : undefined;
+    // Another worker may have changed a key that has lapsed meanwhile, even if the key is back under a new tenure.
+    if (entry.isLoaded) return tenure.isLapsed || entry.tenure.isLapsed ? this.unload(entry) : undefined;
     const failure = new Error(`load has not ended within ${loadMs} ms`);
     result.then(() => this.#onStale(key), () => {});
     controller.abort(failure);

@@ -295,7 +295,7 @@ class Entrance {
     keys.join(entry, member);
     if (isRequest) {
       onRequestOver(request, output, leave);
-      if (rules.load) this.#delayBodyEnd(request, entry, member);
+      this.#delayBodyEnd(request, entry, member);
       // Only an answer counts, because the client may leave before the application has refused it.
       let writeCount = 0;
       for (const name of ['flushHeaders', 'write', 'end']) {
