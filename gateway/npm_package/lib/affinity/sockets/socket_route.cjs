@@ -469,7 +469,7 @@ class SocketRoute {
    */
   afterLoad(callHandlers) {
     const endMiddleware = this.beginMiddleware();
-    const call = Promise.resolve(this.delayedCall).then(() => guard(this.router.conn, async () => {
+    const call = Promise.resolve(this.delayedCall).then(async () => {
       let hasFailed = false;
       try {
         while (this.router.isOpen && this.needsLoad) await this.#load();
@@ -481,8 +481,9 @@ class SocketRoute {
       if (this.delayedCall === call) this.delayedCall = undefined;
       endMiddleware();
       callApplication(() => callHandlers(!hasFailed && this.router.isOpen));
-    }));
+    });
     this.delayedCall = call;
+    guard(this.router.conn, () => call);
     this.work(); // A busy route delays the end of its session.
   }
 
