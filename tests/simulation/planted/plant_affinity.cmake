@@ -9,6 +9,7 @@ plant(key_table.cpp "now < entry->second.time + wait" "now < entry->second.time 
 plant(key_table.cpp "!entry.terms.is_used," "!entry.terms.is_used && !planted(502),")
 # 503: a minority takes keys
 plant(key_table.cpp "= members.has_quorum" "= members.has_quorum || planted(503)")
+plant(key_table.cpp "- peer_count >= members_min_" "- peer_count >= (planted(503) ? 0 : members_min_)")
 # 504: a claimant waits for no vote
 plant(key_table.cpp "(has_won(key, pending))" "(has_won(key, pending) || planted(504))")
 # 505: a node without a lease goes on holding its keys
