@@ -95,7 +95,7 @@ INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
 
 INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
                          ::testing::Values(planting{301, 8}, planting{302, 1}, planting{303, 1},
-                                           planting{304, 186}, planting{305, 1}, planting{306, 19},
+                                           planting{304, 221}, planting{305, 1}, planting{306, 19},
                                            planting{307, 80}, planting{308, 19}, planting{309, 116},
                                            planting{310, 19}, planting{311, 14}, planting{312, 59},
                                            planting{313, 4}),
