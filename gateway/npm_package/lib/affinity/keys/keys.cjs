@@ -484,6 +484,11 @@ class Keys {
     return entry !== undefined && (this.#loader.isDue(entry) || !this.#lease.covers(entry)) && this.isHeld(entry);
   }
 
+  /** @type {(entry?: HeldKey) => boolean} true if the rule `load` has to run before its next traffic */
+  needsLoad(entry) {
+    return entry !== undefined && this.#loader.isDue(entry) && this.isHeld(entry);
+  }
+
   /** @param {HeldKey} entry has a member meanwhile, so that it stays here */
   async #load(entry) {
     const member = { close() {}, isPending: () => true };
