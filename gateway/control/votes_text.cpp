@@ -36,7 +36,11 @@ std::string wait_text(const quorum::vote_report& report) {
 
 std::string votes_lines(const quorum::vote_report& report) {
   const quorum::verdict& votes = report.votes;
-  if (!votes.has_votes || (votes.list.voters.size() == 1 && votes.may_take())) return {};
+  // A new cluster that waits for no host is about to found its list.
+  const bool is_simple = votes.list.voters.empty()
+                             ? report.missing.empty()
+                             : votes.list.voters.size() == 1 && votes.may_take();
+  if (!votes.has_votes || is_simple) return {};
   std::string lines =
       fmt::format("\nvoters: {}\nmissing: {}\nside: {}\n", listed(votes.list.voters),
                   listed(report.missing), side_name(votes.side));

@@ -9,7 +9,8 @@ import { program } from '../lib/launcher.mjs';
 import { makeProject, preload, runNode } from './project.mjs';
 
 const refusedOptions = ['proxy_protocol'];
-const effectiveOptions = `buffer_bytes_max cluster_advertise cluster_control_dir cluster_filter_by_room
+const effectiveOptions = `buffer_bytes_max cluster_advertise cluster_all_sides_serve
+  cluster_control_dir cluster_filter_by_room
   cluster_forward_bytes_max cluster_forward_requests_max cluster_handover_time cluster_hold_time cluster_join cluster_join_time
   cluster_key_files cluster_label cluster_lane_dead cluster_link_queue_bytes_max cluster_listen cluster_machine
   cluster_members_min cluster_name cluster_on_gap cluster_profile cluster_scope cluster_secret cluster_secret_file

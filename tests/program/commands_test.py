@@ -176,7 +176,7 @@ class Control(Configured):
 
     def test_key_needs_an_application_with_rules(self):
         with self.serve():
-            self.assertIn('no affinity rules', self.refused('key', f'--dir={self.folder}', 'game:7', code=1))
+            self.assertIn('belongs to no Node application', self.refused('key', f'--dir={self.folder}', 'game:7', code=1))
 
     def test_trace_needs_a_name_and_a_node(self):
         for flags in ((), ('--room', 'x' * 1025), ('--key', ''), ('--key', 'x' * 1025)):

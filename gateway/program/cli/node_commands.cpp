@@ -6,6 +6,7 @@
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/cli/rebalance_command.hpp"
 #include "gossamer/ids.hpp"
+#include "gossamer/json_codec.hpp"
 #include "gossamer/json_string.hpp"
 #include "runtime/base/small_file.hpp"
 
@@ -26,15 +27,6 @@ namespace {
 
 int print(const node_request& request) {
   return print(request, ask(request));
-}
-
-std::string json_array(const std::vector<std::string>& texts) {
-  std::string output;
-  for (const auto& text : texts) {
-    output += output.empty() ? "" : ",";
-    append_json_string(output, text);
-  }
-  return "[" + output + "]";
 }
 
 int rebalance(node_request request, const rebalance_options& options) {
@@ -185,15 +177,15 @@ int command_set::explain() {
   append_json_string(nsp, nsp_);
   request_.method = "POST";
   request_.target = prints_json_ ? "/explain/emit?json=1" : "/explain/emit";
-  request_.body = fmt::format(R"({{"nsp":{},"to":{},"except":{}}})", nsp, json_array(rooms_),
-                              json_array(except_));
+  request_.body =
+      fmt::format(R"({{"nsp":{},"to":{},"except":{}}})", nsp, to_json(rooms_), to_json(except_));
   return print(request_);
 }
 
 int command_set::declare_ended() {
   request_.method = "POST";
   request_.target = is_confirmed_ ? "/ended?yes=1" : "/ended";
-  request_.body = json_array(hosts_);
+  request_.body = to_json(hosts_);
   request_.is_repeatable = false;
   return print(request_);
 }
