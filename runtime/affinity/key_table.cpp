@@ -273,7 +273,19 @@ void key_table::apply(const node_id& sender, const key_change& change, bool is_s
     known->is_confirmed = true;
   if (kind != change_kind::claim && kind != change_kind::hold) return;
   if (known == nullptr && !is_snapshot && terms.generation == 0) spread_.count(sender);
-  if (kind == change_kind::hold) return put(key, {sender, terms, /*is_held=*/true});
+  if (kind == change_kind::hold) {
+    put(key, {sender, terms, /*is_held=*/true});
+    // A vote for a rival is taken back if it has not left yet.
+    for (record& rival : records_.at(key)) {
+      if (rival.is_held || !peers_.contains(rival.node)) continue;
+      for (key_change& vote : peers_.at(rival.node).unsent.changes) {
+        if (vote.kind != change_kind::grant || vote.key != key) continue;
+        vote.kind = change_kind::defer;
+        rival.is_granted = false;
+      }
+    }
+    return;
+  }
   const bool was_granted =
       known != nullptr && known->is_granted && known->terms.since_us == terms.since_us;
   const bool has_rival =
@@ -578,7 +590,15 @@ time_point key_table::flush(time_point now) {
   const bool is_idle = (pending_.empty() || (lacks_lease_ && lookup_count_ == 0)) &&
                        (departures_.empty() || keeps_orphans());
   time_point wake = is_idle ? time_point::max() : check_at_;
+  // A new node's vote may stand in for that of a holder which the claimant cannot hear. So it waits
+  // for the keys of the earlier nodes, but not for so long that this node would seem silent.
+  const bool is_learning = std::ranges::any_of(peers_ | std::views::values, [now](const peer& p) {
+    return p.is_senior && !p.is_synced && now < p.asked_at + pause_min;
+  });
   for (auto& [id, peer_state] : peers_) {
+    if (is_learning &&
+        std::ranges::contains(peer_state.unsent.changes, change_kind::grant, &key_change::kind))
+      peer_state.send_at = now + tick;
     if (peer_state.send_at <= now) {
       peer_state.send_at = time_point::max();
       peer_state.unsent.phase = phase_;

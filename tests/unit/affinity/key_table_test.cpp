@@ -142,8 +142,27 @@ TEST(KeyTable, ANewNodeCompletesNoMajorityBeforeItHasVoted) {
   nodes.run(key_table::vote_timeout + 20ms);
   nodes.add();
   nodes.join_all();
-  nodes.run();
+  nodes.run(key_table::vote_timeout);
   EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
+TEST(KeyTable, ANewNodeVotesOnlyWhenItHasHadTimeToLearnTheKeys) {
+  for (const bool is_holder_heard : {true, false}) {
+    table_network nodes(2);
+    nodes.stalls = {{0, 1}, {1, 0}, {0, 2}};
+    nodes.use(0, "game", {});
+    nodes.locate(1, "game");
+    nodes.locate(1, "free");
+    nodes.run(1s);
+    nodes.add();
+    nodes.join_all();
+    nodes.run();
+    if (is_holder_heard) nodes.stalls.erase({0, 2});
+    nodes.run(key_table::vote_timeout / 2);
+    EXPECT_EQ(nodes.holders("free"), node_numbers{1});
+    if (!is_holder_heard) continue;
+    EXPECT_EQ(nodes.holders("game"), node_numbers{0});
+  }
 }
 
 TEST(KeyTable, AFrozenNodeDelaysOnlyTheFirstMadeKey) {
