@@ -1,5 +1,7 @@
 #include "tests/simulation/affinity_worker.hpp"
 
+#include <algorithm>
+
 namespace gossamer::simulation {
 
 // -- the link and the child -----------------------------------------------------------------------
@@ -168,7 +170,11 @@ void affinity_worker::hand_over(const std::string& key) {
 // The old holder gives the key up when its table learns of the later generation.
 void affinity_worker::on_note(const node_id&, const affinity::key_change& note) {
   post(to_application_, [this, note] {
-    if (is_stopping_ || keys_.contains(note.key)) return;
+    // An application has the state of a key that it makes before the vote, and restores no other.
+    const bool is_making = std::ranges::any_of(lookups_, [&note](const auto& entry) {
+      return entry.second.is_made && entry.second.key == note.key;
+    });
+    if (is_stopping_ || is_making || keys_.contains(note.key)) return;
     ++ledger_.totals.handovers;
     adopt(note.key, note.terms, note.kind == affinity::change_kind::claim);
   });
