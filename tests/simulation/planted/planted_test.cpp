@@ -116,8 +116,8 @@ INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Affinity, PlantedDefect,
-                         ::testing::Values(planting{501, 244}, planting{502, 12}, planting{503, 3},
-                                           planting{504, 1}, planting{505, 1}, planting{506, 59},
+                         ::testing::Values(planting{501, 366}, planting{502, 12}, planting{503, 48},
+                                           planting{504, 1}, planting{505, 204}, planting{506, 59},
                                            planting{507, 14}),
                          name_of);
 
