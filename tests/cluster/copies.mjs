@@ -46,8 +46,7 @@ const ofHistory = {
 };
 
 const ofEntities = {
-  idle_host: idleHostCutOff({ hasQuorum: false }),
-  idle_host_quorum: idleHostCutOff({ hasQuorum: true }),
+  idle_host: idleHostCutOff,
   quorum,
   held_copies: heldCopies,
   lost_in_transit: lostInTransit,

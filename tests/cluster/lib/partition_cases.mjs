@@ -8,7 +8,8 @@ import { patience_ms, until } from '../../lib/launcher.mjs';
 import { errorsOf } from './ledger.mjs';
 import { endless_ms, slowness } from '../../lib/wait.mjs';
 
-const quorumOf = (count) => ({ QUORUM: '1', GOSSAMER_CLUSTER_MEMBERS_MIN: count, GOSSAMER_CLUSTER_HOLD_TIME: endless_ms });
+const endlessHold = { GOSSAMER_CLUSTER_HOLD_TIME: endless_ms };
+const quorumOf = (count) => ({ QUORUM: '1', GOSSAMER_CLUSTER_MEMBERS_MIN: count, ...endlessHold });
 const linesOf = (calls) => calls.map(({ line }) => line);
 const isUnready = async (node) => (await node.readiness()).status === 503;
 
@@ -132,7 +133,7 @@ export async function quorum(hosts) {
 
 /** Two of five hosts are cut off. The entities that have both copies there are unavailable, and do not begin anew. */
 export async function heldCopies(hosts) {
-  const nodes = await hosts.start('a b c d e', quorumOf(3));
+  const nodes = await hosts.start('a b c d e', endlessHold);
   const [majority, minority] = [nodes.slice(0, 3), nodes.slice(3)];
   const ledger = hosts.ledger(500);
   await ledger.fill(nodes[0]);
@@ -162,8 +163,8 @@ export async function stopsBelowQuorum(hosts) {
 }
 
 /** A host is cut off and gets no call, while the majority changes each entity and puts off one of its two timers. */
-export const idleHostCutOff = ({ hasQuorum }) => async (hosts) => {
-  const nodes = await hosts.start(threeHosts, hasQuorum ? quorumOf(4) : {});
+export async function idleHostCutOff(hosts) {
+  const nodes = await hosts.start(threeHosts, endlessHold);
   const [majority, minority] = [nodes.slice(0, 4), nodes.slice(4)];
   const ledger = hosts.ledger(500);
   const textsOf = (timer) => ledger.keys.map((key) => `${timer} ${key}`);
@@ -184,14 +185,13 @@ export const idleHostCutOff = ({ hasQuorum }) => async (hosts) => {
   await set('last', 0);
   for (const node of [nodes[0], minority[0]]) {
     await allFire(node, 'last');
-    if (!hasQuorum) continue;
     assertDelivery(firedAt(node, 'cancelled'), [], 'cancelled timers have fired');
     assertDelivery(firedAt(node, 'kept').sort(), textsOf('kept').sort(), 'timers have not fired once each');
   }
-  return `${firedAt(minority[0], 'cancelled').length} cancelled timers fired; ${await hosts.checkWhole(ledger)}`;
-};
+  return hosts.checkWhole(ledger);
+}
 
-/** A node without clients restarts, reaches nobody, and runs alone. Then it joins while the others get calls. */
+/** A node without clients restarts, reaches nobody, and waits. Then it joins while the others get calls. */
 export const lateJoin = (env) => async (hosts) => {
   const [first, ...others] = await hosts.start('a b c d', env);
   const ledger = hosts.ledger(60);
@@ -201,7 +201,7 @@ export const lateJoin = (env) => async (hosts) => {
     await lone.stop();
     hosts.network.cut(lone, others);
     lone = await hosts.restart(lone);
-    await lone.says('this node begins to serve');
+    await lone.says('gossamer ended');
     const writers = ledger.keepWriting(others);
     await writers.advances(50);
     await hosts.heal();

@@ -17,7 +17,7 @@ While your application runs:
   rooms           lists the largest rooms of a node
   trace           shows what happens to a user, a room, a socket or a key
   key             names the worker that holds a key of affinity
-  ended           declares that missing hosts have ended, so that the rest goes on
+  ended           declares that missing hosts have ended
   emit            sends an event to clients
   bench           puts load on any Socket.IO server
 
