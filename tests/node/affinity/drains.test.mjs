@@ -112,8 +112,8 @@ for (const [place, layout] of layouts) {
       const [name, node] = await each([leaver, stayer], nameOf);
       await stop(leaver);
       const command = arena.command(stayer, 'members', '--watch', '--node', node);
-      await command.waitFor(() => new RegExp(`^${name} +\\S+ +draining .* 1 +2$`, 'm').test(command.output), 'the row');
-      assert.match(command.output, new RegExp(`^${node} +\\S+ +up .* - +-$`, 'm'));
+      await command.waitFor(() => new RegExp(`^${name} +\\S+ +draining .* 1 +2( +\\S+)?$`, 'm').test(command.output), 'the row');
+      assert.match(command.output, new RegExp(`^${node} +\\S+ +up .* - +-( +\\S+)?$`, 'm'));
       await release(leaver, key);
     }));
   });
