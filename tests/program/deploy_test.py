@@ -350,7 +350,7 @@ class Scripts(Case):
         options = BACKEND | {'GOSSAMER_HISTORY_ROOMS': 'chat:*', 'GOSSAMER_HISTORY_COPIES': '1', 'GOSSAMER_LANES': '1',
                              'GOSSAMER_CLUSTER_HANDOVER_TIME': '1000'}
         # A replacement that starts beside the node would take the copies.
-        program = self.file('in-place', f'#!/bin/bash\nexec {path()!r} cluster --roll-in-place "${{@:2}}"\n')
+        program = self.file('in-place', f'#!/bin/bash\n[[ $1 != cluster ]] || set -- cluster --roll-in-place "${{@:2}}"\nexec {path()!r} "$@"\n')
         os.chmod(program, 0o700)
         hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 2}\n')
         self.call('up', '--inventory', hosts, GOSSAMER_PROGRAM=program, **options)
