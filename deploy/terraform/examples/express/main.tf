@@ -80,7 +80,7 @@ resource "aws_ecs_service" "chat" {
 
   # A task stops only when its successor is ready to take sessions.
   deployment_minimum_healthy_percent = 100
-  deployment_maximum_percent         = 150
+  deployment_maximum_percent         = local.maximum_percent
 
   # The first tasks are unready until DNS lists the others.
   health_check_grace_period_seconds = 180

@@ -4,6 +4,9 @@ locals {
   tasks   = 3
   workers = 2
 
+  # A deployment must be able to start one more task. ECS rounds down to whole tasks.
+  maximum_percent = 100 + max(50, ceil(100 / local.tasks))
+
   client_port  = 3000
   ops_port     = 9400
   cluster_port = 7946
