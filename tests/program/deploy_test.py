@@ -1,6 +1,7 @@
 """deploy/cluster, deploy/systemd and `gossamer doctor`, with the real program.
 
 Their files are in a temporary folder. tests/deploy/ssh_test.py starts hosts and uses ssh.
+CMakeLists.txt divides the classes between two suites, so name a new class there.
 """
 import contextlib
 import json
@@ -35,6 +36,15 @@ class Scripts(Case):
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         return ended.stdout + ended.stderr
 
+    def secret(self, content, mode):
+        made = self.folder / '.config/gossamer/secret'
+        made.parent.mkdir(parents=True, exist_ok=True)
+        made.write_bytes(content)
+        made.chmod(mode)
+        return made
+
+
+class Hosts(Scripts):
     def test_start_show_replace_and_end_nodes_of_this_machine(self):
         self.addCleanup(self.call, 'down')
         started = self.call('up', '--nodes', '2', '--port', str(free_ports()))
@@ -52,25 +62,6 @@ class Scripts(Case):
         self.assertEqual(secret.stat().st_mode & 0o777, 0o600)
         secret.chmod(0o644)
         self.assertIn('others may read it: chmod 600', self.call('up', code=1))
-
-    def test_start_and_replace_nodes_with_the_configuration_of_init(self):
-        config = self.folder / 'gossamer.toml'
-        self.assertEqual(run('init', str(config), '--nodes=2').returncode, 0)
-        port = free_ports(8)
-        hosts = self.file('hosts', f'host=local port={port} cluster-port={port + 1} ops-port={port + 3} '
-                                   f'flags="--config {config} --drain-delay 0 --lanes 1"\n')
-        self.addCleanup(self.call, 'down')
-        self.assertRegex(self.call('up', '--inventory', hosts), r'local: up, pid \d+, with the cluster_secret of its configuration\n')
-        self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
-        self.assertRegex(self.call('status', '--inventory', hosts), r'(?m)^node2\S* .* up ')
-        self.assertFalse((self.folder / '.config/gossamer/secret').exists())
-        self.assertNotIn('other settings', self.call('up', '--inventory', hosts))
-        secret = os.urandom(32).hex()
-        self.secret(f'{secret}\n'.encode(), 0o600)
-        self.assertIn('secret is not used', self.call('roll', '--inventory', hosts))
-        config.write_text(re.sub(r'(?m)^cluster_secret = .*', f'cluster_secret = "{secret}"', config.read_text()))
-        self.assertRegex(self.call('roll', '--inventory', hosts, code=1), 'does not accept the cluster_secret.*nothing was changed')
-        self.call('roll', '--inventory', hosts, '--new-secret')
 
     def test_wait_for_a_process_that_becomes_the_program_late(self):
         self.addCleanup(self.call, 'down')
@@ -158,43 +149,6 @@ class Scripts(Case):
                 self.assertEqual((self.folder / '.local/state/gossamer/release/app').read_text(), f'{release}\n')
                 self.call('down')
 
-    def install(self, script, number, *arguments, before='', **more):
-        """Installs a program whose handshake shows its number, in the last digit of pingInterval."""
-        program = self.file(f'program{number}', f'#!/bin/bash\n{before}\nexec {path()!r} --lanes 1 --ping-interval 2500{number} "$@"\n')
-        return self.call(script, '--install', program, *arguments, **more)
-
-    def test_undo_a_release_that_crashes_after_its_start_and_go_back_on_demand(self):
-        self.addCleanup(self.call, 'down')
-        port = free_ports()
-
-        def release():
-            return re.search(r'"pingInterval":2500(\d)', str(get(port, POLLING)[1]))[1]
-
-        self.install('up', 1, '--nodes', '1', '--port', str(port))
-        self.assertRegex(self.call('roll', '--back', code=1), '(?s)no earlier release.*nothing was changed')
-        self.install('roll', 2)
-        self.assertRegex(self.call('status'), r'local: up, pid \d+, runs its own gossamer and the app \S+/program2 \(SHA-256 \w{12}\)')
-        self.call('roll', '--back')
-        self.assertEqual(release(), '1')
-        self.assertIn('no earlier release', self.call('roll', '--back', code=1))
-        self.assertIn('not both', self.install('roll', 2, '--back', code=1))
-
-        # It crashes while the script waits, which it does once the old node has gone.
-        log = self.folder / '.local/state/gossamer/log'
-        count = log.read_text().count('were replaced')
-        crash = (f'[[ -z $LISTEN_PID ]] || {{ until (($(grep -c "were replaced" {log}) > {count})); do sleep 0.2; done; '
-                 f'sleep 8; [[ -e {self.folder}/crashed ]] || {{ touch {self.folder}/crashed; kill -KILL $$; }}; }} &')
-        output = self.install('roll', 3, before=crash, code=1, GOSSAMER_INTERNAL_UP_TIME='10')
-        self.assertRegex(output, '(?s)stay up for 30 s.*local: a new node has ended.*Restored: local')
-        self.assertEqual(release(), '1')
-
-    def test_go_back_to_no_release_before_a_migration(self):
-        self.addCleanup(self.call, 'down')
-        self.install('up', 1, '--nodes', '1', '--port', str(free_ports()))
-        self.call('down')
-        self.install('up', 2, '--nodes', '1', '--port', str(free_ports()), before='[[ -z $LISTEN_PID ]] || echo this node has migrated the store')
-        self.assertRegex(self.call('roll', '--back', code=1), 'has migrated the store, so it must stay.*nothing was changed')
-
     def test_check_their_needs_first(self):
         old_bash = self.file('old-bash', 'BASH_VERSION=3.2.57\n')
         self.assertEqual(self.call('up', code=1, BASH_ENV=old_bash), 'up.sh: this machine lacks bash 4.4 or later instead of 3.2.57\n')
@@ -273,23 +227,6 @@ class Scripts(Case):
                             (path(), 'is gossamer without its libraries'), (self.folder, 'cannot be read')):
             self.assertIn(words, self.call('up', '--install', file, code=1))
 
-    def test_stop_no_node_for_a_bad_configuration(self):
-        self.addCleanup(self.call, 'down')
-        port = free_ports(8)
-        config = self.file('gossamer.toml', 'lanes = 1\n')
-        hosts = self.file('hosts', f'host=local address=localhost nodes=1 port={port} cluster-port={port + 1} ops-port={port + 3} '
-                                   f'flags="--config {config}"\n')
-        self.call('up', '--inventory', hosts)
-        state = self.folder / '.local/state/gossamer'
-        for count, (text, words) in enumerate((('ping_intervall = 1', 'ping_intervall'), ('web_dir = "/none"', 'web_dir /none')), 1):
-            self.file('gossamer.toml', text + '\n')
-            self.assertRegex(self.call('roll', '--inventory', hosts, code=1), f'(?s){words}.*nothing was changed')
-            os.kill(int((state / 'pid').read_text()), signal.SIGHUP)
-            wait_until(lambda count=count: (state / 'log').read_text().count('no node is replaced, because the program cannot') == count)
-            self.assertIn(words, (state / 'log').read_text())
-        self.assertEqual((state / 'log').read_text().count('node1 is up'), 1)
-        self.call('status', '--inventory', hosts)
-
     def test_find_a_stopped_supervisor_without_its_pid_file_and_with_a_renamed_log(self):
         self.addCleanup(self.call, 'down')
         pid = int(re.search(r'up, pid (\d+)', self.call('up', '--nodes', '1', '--port', str(free_ports())))[1])
@@ -325,55 +262,6 @@ class Scripts(Case):
         self.assertIn('problem cannot write', ended.stdout)
         state = self.folder / '.local/state/gossamer'
         self.assertEqual([file.read_text() for file in state.glob('peers*')], ['old\n'])
-
-    def test_roll_a_mended_configuration_onto_unready_nodes(self):
-        self.addCleanup(self.call, 'down')
-        port = free_ports(8)
-        config = self.file('gossamer.toml', 'lanes = 1\n')
-        hosts = self.file('hosts', f'host=local nodes=2 port={port} cluster-port={port + 1} ops-port={port + 3} flags="--config {config}"\n')
-        self.call('up', '--inventory', hosts)
-        for members_min, code in ((3, 1), (1, 0)):
-            self.file('gossamer.toml', f'lanes = 1\ncluster_members_min = {members_min}\n')
-            self.call('roll', '--inventory', hosts, code=code)
-
-    def test_work_in_a_home_with_a_long_path(self):
-        self.folder /= 'a long name ' * 10
-        self.folder.mkdir()
-        self.addCleanup(self.call, 'down')
-        self.call('up', '--nodes', '2', '--port', str(free_ports()))
-        self.call('roll')
-
-    def hold_last_copies(self):
-        """Starts a node that has the only copies of some rooms, and pauses the only other member."""
-        self.addCleanup(self.call, 'down')
-        port = free_ports(8)
-        options = BACKEND | {'GOSSAMER_HISTORY_ROOMS': 'chat:*', 'GOSSAMER_HISTORY_COPIES': '1', 'GOSSAMER_LANES': '1',
-                             'GOSSAMER_CLUSTER_HANDOVER_TIME': '1000'}
-        # A replacement that starts beside the node would take the copies.
-        program = self.file('in-place', f'#!/bin/bash\n[[ $1 != cluster ]] || set -- cluster --roll-in-place "${{@:2}}"\nexec {path()!r} "$@"\n')
-        os.chmod(program, 0o700)
-        hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 2}\n')
-        self.call('up', '--inventory', hosts, GOSSAMER_PROGRAM=program, **options)
-        other = self.enterContext(Running(
-            '--listen=127.0.0.1:0', f'--cluster-listen=127.0.0.1:{port + 3}', f'--cluster-join=127.0.0.1:{port + 1}',
-            f'--ops-listen=127.0.0.1:{port + 4}', f'--cluster-secret-file={self.folder}/.config/gossamer/secret',
-            f'--cluster-control-dir={self.folder}', **options))
-        wait_until(lambda: get(port + 4, '/readyz')[0] == 200)
-        for room in range(40):
-            answer, content = other.ask('/api/v1/publish', 'POST', json.dumps({'room': f'chat:{room}', 'event': 'said'}),
-                                        Authorization=f'Bearer {API_KEY}')
-            self.assertEqual(answer.status, 200, content)
-        other.send(signal.SIGSTOP)
-
-    def test_end_a_roll_at_a_node_that_has_lost_last_copies(self):
-        self.hold_last_copies()
-        self.assertRegex(self.call('roll', code=3),
-                         r'(?s)last copies of \d+ rooms.*local: the roll has stopped there, because a node has lost last copies')
-
-    def test_report_a_stop_that_has_lost_last_copies(self):
-        self.hold_last_copies()
-        self.assertRegex(self.call('down', code=3), r'(?s)local: down, but a node has lost last copies.*last copies of \d+ rooms')
-        self.assertIn('local: down', self.call('status', code=1))
 
     def test_start_nothing_if_a_host_does_not_answer(self):
         hosts = self.file('hosts', 'host=local address=10.0.0.1\nhost=nobody@gossamer.invalid address=10.0.0.2\n')
@@ -450,32 +338,6 @@ class Scripts(Case):
             with self.subTest(written):
                 self.assertEqual(self.hosts_in(f'host=a {written}\n'.encode()), [f'a|127.0.0.1|{flags}'])
 
-    def secret(self, content, mode):
-        made = self.folder / '.config/gossamer/secret'
-        made.parent.mkdir(parents=True, exist_ok=True)
-        made.write_bytes(content)
-        made.chmod(mode)
-        return made
-
-    def test_start_and_replace_nodes_with_files_from_windows_and_leave_the_secret_as_it_is(self):
-        content = b'\xef\xbb\xbf' + os.urandom(32).hex().encode() + b' # part of it\r\n'
-        secret = self.secret(content, 0o440)
-        copy = self.folder / '.local/state/gossamer/secret'
-        page = self.folder / 'page'
-        page.mkdir()
-        (page / 'index.html').write_text('the page')
-        port = free_ports(8)
-        hosts = self.file('hosts', f"\ufeff# Ann's\r\n\r\nhost=local port={port} cluster-port={port + 1} ops-port={port + 3} "
-                                   f'flags="--web-dir {page}"\r\n')
-        self.addCleanup(self.call, 'down')
-        self.call('up', '--inventory', hosts)
-        self.assertEqual(copy.read_bytes(), content)
-        secret.chmod(0o640)
-        self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
-        self.assertEqual((copy.read_bytes(), copy.stat().st_mode & 0o777), (content, 0o600))
-        seen = subprocess.run(['curl', '-sS', f'http://127.0.0.1:{port}/'], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertEqual(seen.stdout, 'the page')
-
     def test_refuse_utf16_before_they_touch_a_host(self):
         hosts, sums, app = self.folder / 'hosts', self.folder / 'app.sha256', self.file('app', '#!/bin/sh\n')
         for file, arguments in ((self.secret(b'', 0o600), ()), (hosts, ('--inventory', hosts)), (sums, ('--install', app))):
@@ -542,6 +404,149 @@ class Scripts(Case):
             seen = subprocess.run(['curl', '-sS', '--cacert', folder / 'authorities.pem', server.urls[0] + '/none'], capture_output=True,
                                   text=True, timeout=PATIENCE_S, check=False)
             self.assertEqual(seen.returncode, 0, seen.stderr)
+
+
+class Rolls(Scripts):
+    def test_start_and_replace_nodes_with_the_configuration_of_init(self):
+        config = self.folder / 'gossamer.toml'
+        self.assertEqual(run('init', str(config), '--nodes=2').returncode, 0)
+        port = free_ports(8)
+        hosts = self.file('hosts', f'host=local port={port} cluster-port={port + 1} ops-port={port + 3} '
+                                   f'flags="--config {config} --drain-delay 0 --lanes 1"\n')
+        self.addCleanup(self.call, 'down')
+        self.assertRegex(self.call('up', '--inventory', hosts), r'local: up, pid \d+, with the cluster_secret of its configuration\n')
+        self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
+        self.assertRegex(self.call('status', '--inventory', hosts), r'(?m)^node2\S* .* up ')
+        self.assertFalse((self.folder / '.config/gossamer/secret').exists())
+        self.assertNotIn('other settings', self.call('up', '--inventory', hosts))
+        secret = os.urandom(32).hex()
+        self.secret(f'{secret}\n'.encode(), 0o600)
+        self.assertIn('secret is not used', self.call('roll', '--inventory', hosts))
+        config.write_text(re.sub(r'(?m)^cluster_secret = .*', f'cluster_secret = "{secret}"', config.read_text()))
+        self.assertRegex(self.call('roll', '--inventory', hosts, code=1), 'does not accept the cluster_secret.*nothing was changed')
+        self.call('roll', '--inventory', hosts, '--new-secret')
+
+    def install(self, script, number, *arguments, before='', **more):
+        """Installs a program whose handshake shows its number, in the last digit of pingInterval."""
+        program = self.file(f'program{number}', f'#!/bin/bash\n{before}\nexec {path()!r} --lanes 1 --ping-interval 2500{number} "$@"\n')
+        return self.call(script, '--install', program, *arguments, **more)
+
+    def test_undo_a_release_that_crashes_after_its_start_and_go_back_on_demand(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports()
+
+        def release():
+            return re.search(r'"pingInterval":2500(\d)', str(get(port, POLLING)[1]))[1]
+
+        self.install('up', 1, '--nodes', '1', '--port', str(port))
+        self.assertRegex(self.call('roll', '--back', code=1), '(?s)no earlier release.*nothing was changed')
+        self.install('roll', 2)
+        self.assertRegex(self.call('status'), r'local: up, pid \d+, runs its own gossamer and the app \S+/program2 \(SHA-256 \w{12}\)')
+        self.call('roll', '--back')
+        self.assertEqual(release(), '1')
+        self.assertIn('no earlier release', self.call('roll', '--back', code=1))
+        self.assertIn('not both', self.install('roll', 2, '--back', code=1))
+
+        # It crashes while the script waits, which it does once the old node has gone.
+        log = self.folder / '.local/state/gossamer/log'
+        count = log.read_text().count('were replaced')
+        crash = (f'[[ -z $LISTEN_PID ]] || {{ until (($(grep -c "were replaced" {log}) > {count})); do sleep 0.2; done; '
+                 f'sleep 8; [[ -e {self.folder}/crashed ]] || {{ touch {self.folder}/crashed; kill -KILL $$; }}; }} &')
+        output = self.install('roll', 3, before=crash, code=1, GOSSAMER_INTERNAL_UP_TIME='10')
+        self.assertRegex(output, '(?s)stay up for 30 s.*local: a new node has ended.*Restored: local')
+        self.assertEqual(release(), '1')
+
+    def test_go_back_to_no_release_before_a_migration(self):
+        self.addCleanup(self.call, 'down')
+        self.install('up', 1, '--nodes', '1', '--port', str(free_ports()))
+        self.call('down')
+        self.install('up', 2, '--nodes', '1', '--port', str(free_ports()), before='[[ -z $LISTEN_PID ]] || echo this node has migrated the store')
+        self.assertRegex(self.call('roll', '--back', code=1), 'has migrated the store, so it must stay.*nothing was changed')
+
+    def test_stop_no_node_for_a_bad_configuration(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        config = self.file('gossamer.toml', 'lanes = 1\n')
+        hosts = self.file('hosts', f'host=local address=localhost nodes=1 port={port} cluster-port={port + 1} ops-port={port + 3} '
+                                   f'flags="--config {config}"\n')
+        self.call('up', '--inventory', hosts)
+        state = self.folder / '.local/state/gossamer'
+        for count, (text, words) in enumerate((('ping_intervall = 1', 'ping_intervall'), ('web_dir = "/none"', 'web_dir /none')), 1):
+            self.file('gossamer.toml', text + '\n')
+            self.assertRegex(self.call('roll', '--inventory', hosts, code=1), f'(?s){words}.*nothing was changed')
+            os.kill(int((state / 'pid').read_text()), signal.SIGHUP)
+            wait_until(lambda count=count: (state / 'log').read_text().count('no node is replaced, because the program cannot') == count)
+            self.assertIn(words, (state / 'log').read_text())
+        self.assertEqual((state / 'log').read_text().count('node1 is up'), 1)
+        self.call('status', '--inventory', hosts)
+
+    def test_roll_a_mended_configuration_onto_unready_nodes(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        config = self.file('gossamer.toml', 'lanes = 1\n')
+        hosts = self.file('hosts', f'host=local nodes=2 port={port} cluster-port={port + 1} ops-port={port + 3} flags="--config {config}"\n')
+        self.call('up', '--inventory', hosts)
+        for members_min, code in ((3, 1), (1, 0)):
+            self.file('gossamer.toml', f'lanes = 1\ncluster_members_min = {members_min}\n')
+            self.call('roll', '--inventory', hosts, code=code)
+
+    def test_work_in_a_home_with_a_long_path(self):
+        self.folder /= 'a long name ' * 10
+        self.folder.mkdir()
+        self.addCleanup(self.call, 'down')
+        self.call('up', '--nodes', '2', '--port', str(free_ports()))
+        self.call('roll')
+
+    def hold_last_copies(self):
+        """Starts a node that has the only copies of some rooms, and pauses the only other member."""
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        options = BACKEND | {'GOSSAMER_HISTORY_ROOMS': 'chat:*', 'GOSSAMER_HISTORY_COPIES': '1', 'GOSSAMER_LANES': '1',
+                             'GOSSAMER_CLUSTER_HANDOVER_TIME': '1000'}
+        # A replacement that starts beside the node would take the copies.
+        program = self.file('in-place', f'#!/bin/bash\n[[ $1 != cluster ]] || set -- cluster --roll-in-place "${{@:2}}"\nexec {path()!r} "$@"\n')
+        os.chmod(program, 0o700)
+        hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 2}\n')
+        self.call('up', '--inventory', hosts, GOSSAMER_PROGRAM=program, **options)
+        other = self.enterContext(Running(
+            '--listen=127.0.0.1:0', f'--cluster-listen=127.0.0.1:{port + 3}', f'--cluster-join=127.0.0.1:{port + 1}',
+            f'--ops-listen=127.0.0.1:{port + 4}', f'--cluster-secret-file={self.folder}/.config/gossamer/secret',
+            f'--cluster-control-dir={self.folder}', **options))
+        wait_until(lambda: get(port + 4, '/readyz')[0] == 200)
+        for room in range(40):
+            answer, content = other.ask('/api/v1/publish', 'POST', json.dumps({'room': f'chat:{room}', 'event': 'said'}),
+                                        Authorization=f'Bearer {API_KEY}')
+            self.assertEqual(answer.status, 200, content)
+        other.send(signal.SIGSTOP)
+
+    def test_end_a_roll_at_a_node_that_has_lost_last_copies(self):
+        self.hold_last_copies()
+        self.assertRegex(self.call('roll', code=3),
+                         r'(?s)last copies of \d+ rooms.*local: the roll has stopped there, because a node has lost last copies')
+
+    def test_report_a_stop_that_has_lost_last_copies(self):
+        self.hold_last_copies()
+        self.assertRegex(self.call('down', code=3), r'(?s)local: down, but a node has lost last copies.*last copies of \d+ rooms')
+        self.assertIn('local: down', self.call('status', code=1))
+
+    def test_start_and_replace_nodes_with_files_from_windows_and_leave_the_secret_as_it_is(self):
+        content = b'\xef\xbb\xbf' + os.urandom(32).hex().encode() + b' # part of it\r\n'
+        secret = self.secret(content, 0o440)
+        copy = self.folder / '.local/state/gossamer/secret'
+        page = self.folder / 'page'
+        page.mkdir()
+        (page / 'index.html').write_text('the page')
+        port = free_ports(8)
+        hosts = self.file('hosts', f"\ufeff# Ann's\r\n\r\nhost=local port={port} cluster-port={port + 1} ops-port={port + 3} "
+                                   f'flags="--web-dir {page}"\r\n')
+        self.addCleanup(self.call, 'down')
+        self.call('up', '--inventory', hosts)
+        self.assertEqual(copy.read_bytes(), content)
+        secret.chmod(0o640)
+        self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
+        self.assertEqual((copy.read_bytes(), copy.stat().st_mode & 0o777), (content, 0o600))
+        seen = subprocess.run(['curl', '-sS', f'http://127.0.0.1:{port}/'], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertEqual(seen.stdout, 'the page')
 
 
 class Units(Case):
