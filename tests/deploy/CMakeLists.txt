@@ -7,7 +7,7 @@ foreach(name terraform apply boot image helm)
 endforeach()
 gossamer_suite(deploy_archive COMMAND ./with-package.sh ${python} archive_test.py -k{filter} TIER deploy TIMEOUT 3600 COST 60)
 gossamer_suite(deploy_ssh COMMAND ./with-package.sh ${python} ssh_test.py -k{filter}
-  ENVIRONMENT FRONT_PROGRAM=$<TARGET_FILE:custom_actor_front> WORKER_PROGRAM=$<TARGET_FILE:custom_actor_worker> TIER deploy TIMEOUT 3600 COST 400)
+  ENVIRONMENT FRONT_PROGRAM=$<TARGET_FILE:custom_actor_front> WORKER_PROGRAM=$<TARGET_FILE:custom_actor_worker> TIER deploy TIMEOUT 5400 COST 400)
 gossamer_suite(deploy_npm COMMAND ./with-package.sh ${python} npm_test.py -k{filter} TIER deploy TIMEOUT 3600 COST 60)
 gossamer_suite(deploy_npm_tools COMMAND ./with-package.sh ${python} npm_tools_test.py -k{filter} TIER deploy TIMEOUT 3600 COST 120)
 gossamer_suite(deploy_express COMMAND ./with-package.sh ${python} express_test.py -k{filter} TIER deploy TIMEOUT 3600 COST 300)

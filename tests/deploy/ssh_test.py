@@ -2,7 +2,7 @@
 
 GOSSAMER_ARCHIVE names the archive; without it, the archive is made from GOSSAMER_PACKAGE. FRONT_PROGRAM and WORKER_PROGRAM
 are those of examples/custom_actor. Needs root, and installs sshd if there is none. Each test has its own network, mount and
-process namespaces.
+process namespaces. One test builds the last release from the git history, once.
 """
 import json
 import os
@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / 'program'), str(HERE.parent / 'runner')]
@@ -28,6 +29,8 @@ ADDRESSES = {'web1': '10.99.0.1', 'web2': '10.99.0.2', 'web3': '10.99.0.3', LONG
 DEFAULT_CONFIG = f'app = "backend"\nauth_anonymous = true\napi_key = "{API_KEY}"\nlanes = 1\n'
 CONFIG = DEFAULT_CONFIG + 'connection_state_recovery = true\n'
 SCRIPT_TIME_S = 600
+BUILD_TIME_S = 1800
+LAST_RELEASE = re.search(r"const commit = '(\w+)'", (HERE.parent / 'compat/release.mjs').read_text())[1]
 
 
 class Deployment(unittest.TestCase):
@@ -124,12 +127,15 @@ class Deployment(unittest.TestCase):
         self.assertIn('because the connection was lost', self.finish(roll, 1))
         self.assert_rolls('ann', names)
 
-    def variant_of_archive(self, name, is_broken=False):
+    def variant_of_archive(self, name, is_broken=False, program=None):
         """A broken release passes all checks, but its nodes end at once."""
         top = self.folder / name / 'gossamer'
         top.mkdir(parents=True)
         sh('tar', '-xzf', os.environ['GOSSAMER_ARCHIVE'], '-C', top, '--strip-components=1')
         (top / 'README').write_text(name)
+        if program:
+            shutil.copy(program, top / 'libexec/gossamer')
+            sh('patchelf', '--force-rpath', '--set-rpath', '$ORIGIN/../lib', top / 'libexec/gossamer')
         if is_broken:
             self.executable(top / 'bin/gossamer',
                             '[[ $1 != -* || $* == *--print-config* ]] && exec "${0%/*}/../libexec/gossamer" "$@"')
@@ -214,6 +220,25 @@ class Deployment(unittest.TestCase):
         before = self.pids(['web1'])
         self.call('ann', 'roll', '--back')
         self.assertEqual(({self.release_of(name) for name in keys}, self.pids(['web1'])), ({'first'}, before))
+
+    def test_a_cluster_of_the_last_release_and_its_scripts(self):
+        program = sh(HERE.parent / 'cluster/build-release.sh', LAST_RELEASE, 'gossamer', timeout=BUILD_TIME_S)
+        old = self.variant_of_archive('last', program=program)
+        keys = {name: f'address={ADDRESSES[name]} nodes=1 flags="--config gossamer.toml"' for name in ('web1', 'web2', 'web3')}
+        self.list_hosts(keys)
+        (self.folder / 'old').mkdir()
+        sh('git', '-C', HERE.parents[1], 'archive', '-o', self.folder / 'old.tar', LAST_RELEASE, 'deploy/cluster')
+        sh('tar', '-xf', self.folder / 'old.tar', '-C', self.folder / 'old')
+        with unittest.mock.patch.object(self, 'scripts', self.folder / 'old/deploy/cluster'):
+            self.call('ann', 'up', '--install', old)
+        audience = self.listen('backend', keys)
+        # Only the new nodes vote.
+        for arguments, has_votes in ((('--install', os.environ['GOSSAMER_ARCHIVE']), True), (('--back',), False)):
+            self.assert_rolls('ben', keys, *arguments)
+            until(lambda wanted=has_votes: ('side: majority' in self.call('ben', 'status')) == wanted, lambda: 'the votes')
+        self.assertEqual({self.release_of(name) for name in keys}, {'last'})
+        self.assert_missed_nothing(audience)
+        self.assertEqual(self.call('ben', 'down').count(': down'), 3)
 
     def start_nginx(self):
         """Runs the shipped file, and returns its URL."""
