@@ -58,4 +58,4 @@ def start_api_server(tools):
                     try_tool("kubectl", "get", "--raw", "/readyz").returncode == 0)
     start_daemon(folder, "kube-controller-manager", f"--kubeconfig={folder}/config", "--leader-elect=false", "--secure-port=0",
                  f"--service-account-private-key-file={key}",
-                 "--controllers=deployment,replicaset,statefulset,serviceaccount,serviceaccount-token,endpointslice")
+                 "--controllers=deployment,replicaset,statefulset,serviceaccount,serviceaccount-token,endpointslice,garbagecollector")

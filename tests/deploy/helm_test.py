@@ -463,6 +463,29 @@ class Releases(Case):
         node.wait_for("it has the list", lambda: self.probe(other, "10.244.6.3", "readiness") == 200 and
                       revoked_users("10.244.6.3:9464") == 1)
 
+    def test_an_upgrade_names_the_way_past_pods_that_cannot_start(self):
+        dns = self.enterContext(Dns())
+        values = self.install_backend({"enabled": True})
+        until(lambda: self.read("deployment")["status"].get("replicas"), lambda: "the first pod")
+        notes = self.deploy("upgrade", values | {"image": {"tag": "mended"}})
+
+        def is_mended(pod):
+            return pod["spec"]["containers"][0]["image"].endswith(":mended")
+
+        (pod,) = filter(is_mended, self.pods(2))
+        dns.names[self.peers] = ["10.244.7.1", "10.244.7.2"]
+        add_address("10.244.7.1")
+        node = self.start_pod(pod, "10.244.7.2")
+        node.wait_for("it waits for the old pod", lambda: "(missing: 10.244.7.1)" in get("10.244.7.2", 9464, "/readyz")[1])
+        self.assertEqual(len(self.all("pods")), 2, "Kubernetes keeps the old pod until the new one is ready")
+        node.close()
+
+        tool(*re.search(r"kubectl .* delete .*", notes)[0].split())
+        until(lambda: list(map(is_mended, self.all("pods"))) == [True], lambda: "only a mended pod")
+        dns.names[self.peers] = ["10.244.7.3"]
+        node = self.start_pod(pod, "10.244.7.3")
+        node.wait_for("it is ready", lambda: self.probe(pod, "10.244.7.3", "readiness") == 200)
+
     def test_the_platform_may_choose_the_user(self):
         values = self.install_backend(None)
         values["config"]["admin_ui_password"] = secrets.token_hex()  # It makes the configuration a Secret too.
