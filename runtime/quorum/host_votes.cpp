@@ -72,10 +72,12 @@ void host_votes::set_view(const vote_view& view, time_point now) {
     const auto [place, is_new] = peers_.try_emplace(member.id);
     peer& entry = place->second;
     if (is_new) entry.absent_since = member.down_since.value_or(now);
-    // A member that comes up has the time of one grant for its first status.
+    // A new member has the time of one grant for its first status. One that returns must speak
+    // first, because gossip revives a node again and again that sends but hears nothing.
     if (!member.down_since && (is_new || entry.member.down_since)) {
       entry.has_ended = false;
-      if (!is_on_one_host_) entry.granted_until = now + grant_for(lease_time());
+      entry.is_due = true;
+      if (is_new && !is_on_one_host_) entry.granted_until = now + grant_for(lease_time());
     }
     entry.member = member;
     entry.is_listed = true;
