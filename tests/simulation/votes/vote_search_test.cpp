@@ -339,8 +339,8 @@ constexpr std::array searches{
     search{"scales", scale, plan_count * 16},
     search{"restarts", full_restart, plan_count * 18},
     search{"starts", first_start, 5UZ * 16 * 2},
-    search{"losses", lost_majority, 6 * 16 * 4},
-    search{"seeds", cut_seeds, 4 * 16 * delays_ms.size()},
+    search{"losses", lost_majority, 6UZ * 16 * 4},
+    search{"seeds", cut_seeds, 4UZ * 16 * delays_ms.size()},
     search{"merges", merge, plan_count * 12}};
 
 /// A prime stride visits each case once, and spreads the first ones.
@@ -348,6 +348,7 @@ std::uint64_t case_at(const search& subject, std::uint64_t place) {
   return place * 6'172'163 % subject.case_count;
 }
 
+// NOLINTNEXTLINE(readability-identifier-naming): it names the suite
 class VoteSearch : public ::testing::TestWithParam<std::tuple<std::uint64_t, search>> {};
 
 TEST_P(VoteSearch, FindsNoFailure) {
