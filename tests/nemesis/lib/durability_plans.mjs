@@ -127,7 +127,7 @@ export const durabilityPlans = {
     }));
   },
 
-  /** Membership takes `n2` for crashed, but the votes tell the last node that it may not be the last. */
+  /** Membership takes `n2` for crashed, but the votes tell the entities that their node may not be the last. Logs have no votes. */
   async rejected_stop(trial) {
     const stopped = [...seeds, 'n3'];
     await trial.begin([...three, 'n3']);
@@ -135,7 +135,9 @@ export const durabilityPlans = {
       await trial.together(stopped);
       for (const slot of stopped) await trial.stop(slot);
     }).then(() => trial.start(...stopped)));
-    assertLossesReported(trial, ['backend', 'copied', 'memory']);
+    assertLossesReported(trial, ['copied', 'memory']);
+    const warnings = new Timeline(trial.history).logged('backend', /stops as the last one/, 0, Infinity);
+    assert.equal(warnings.length, 1, 'the warnings of the backend');
   },
 
   async lone_stop(trial) {
@@ -143,7 +145,7 @@ export const durabilityPlans = {
     await trial.round(() => trial.disturb('cut', ['n2'], seeds, async () => {
       await Promise.all([seeds, ['n2']].map((side) => trial.together(side)));
       await trial.logs.touch(trial.boot('n2'));
-      await trial.workload.touch(trial.boot('n2'), 'append', keys.busy);
+      await trial.workload.assertRefuses(trial.boot('n2'), 'append', keys.busy);
       await trial.stop('n2');
     }).then(() => trial.start('n2')));
     assertLossesReported(trial, ['backend', 'copied', 'memory']);

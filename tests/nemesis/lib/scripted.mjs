@@ -54,7 +54,7 @@ export const scripted = {
 
   async cut_off_reader(trial) {
     await trial.begin(three);
-    await withoutThird(trial, 'cut', { meanwhile: () => trial.workload.touch(trial.boot('n2'), 'read', allKeys) });
+    await withoutThird(trial, 'cut', { meanwhile: () => trial.workload.assertRefuses(trial.boot('n2'), 'read', allKeys) });
   },
 
   async paused_owner(trial) {

@@ -1,4 +1,5 @@
 // The clients, API calls and edits that run while the faults happen.
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { slowness, waitFor } from '../../lib/wait.mjs';
 import { Caller } from './caller.mjs';
@@ -173,6 +174,12 @@ export class Workload {
   async touch(boot, op, documents, apps = this.apps) {
     await Promise.all(apps.map((app) => this.callers.get(boot)[app]).flatMap((editor) =>
       documents.map((key) => waitFor(() => editor[op](key), `${op} of ${key} at ${boot.id} ${editor.app}`))));
+  }
+
+  /** Tries `op` once for each of the documents in every cluster, and demands that the node serves none. */
+  async assertRefuses(boot, op, documents) {
+    await Promise.all(this.apps.flatMap((app) => documents.map(async (key) =>
+      assert.ok(!await this.callers.get(boot)[app][op](key), `${boot.id} ${app} has served the ${op} of ${key}`))));
   }
 
   /** Waits until every client has got an event that each node has sent after all its numbered ones. */
