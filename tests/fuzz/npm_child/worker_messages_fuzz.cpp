@@ -41,7 +41,7 @@ class fuzzed_table final : private key_table::listener {
     switch (choice % 12) {
       case 1:
         open_lookups_.insert(++lookup_count_);
-        return table_.locate(key, {lookup_count_, static_cast<lookup_mode>(amount % 5), amount},
+        return table_.locate(key, {lookup_count_, static_cast<lookup_mode>(amount % 3), amount},
                              now_);
       case 2: keys_.erase(key); return table_.release(key, now_);
       case 3:
@@ -74,6 +74,8 @@ class fuzzed_table final : private key_table::listener {
   void on_displaced(const std::string& key, const node_id& holder, bool) override {
     GOSSAMER_CHECK(keys_.erase(key) == 1 && holder != roster_.self);
   }
+  void on_lapsed(const std::string&) override { GOSSAMER_CHECK(!roster_.votes.may_keep()); }
+  void on_abandoned(std::size_t key_count) override { GOSSAMER_CHECK(key_count != 0); }
   [[nodiscard]] std::uint64_t wall_time_us() const override { return 10; }
 
   key_table table_{*this};
