@@ -127,7 +127,7 @@ export const durabilityPlans = {
     }));
   },
 
-  /** Membership takes `n2` for crashed, but the votes tell the entities that their node may not be the last. Logs have no votes. */
+  /** Membership takes `n2` for crashed. The votes tell the last node otherwise, but only for its entities. */
   async rejected_stop(trial) {
     const stopped = [...seeds, 'n3'];
     await trial.begin([...three, 'n3']);
