@@ -23,6 +23,7 @@
 #include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -185,6 +186,22 @@ int choose_protocol(SSL*, const unsigned char** output, unsigned char* output_si
   return SSL_TLSEXT_ERR_OK;
 }
 
+// OpenSSL before 3.5 takes the client's first key share that it knows. From Node.js 26 that is
+// P-384, which costs far more than a further round trip for X25519. So a client that supports
+// X25519 gets it, or P-256 if it has sent a share for that.
+int choose_groups(SSL* ssl, int*, void*) {
+  constexpr std::array<unsigned char, 2> x25519{0x00, 0x1d};  // RFC 8446, 4.2.7
+  const unsigned char* list = nullptr;
+  std::size_t size = 0;
+  if (SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_supported_groups, &list, &size) == 1) {
+    // The first two bytes are the list's length.
+    const auto groups = std::span(list, size) | std::views::chunk(2) | std::views::drop(1);
+    if (std::ranges::any_of(groups, [&](auto group) { return std::ranges::equal(group, x25519); }))
+      (void)SSL_set1_groups_list(ssl, "X25519:P-256");  // A failure keeps the usual groups.
+  }
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 /// Chooses the keys of session tickets. OpenSSL encrypts (seals) and decrypts the tickets.
 class ticket_sealer {
  public:
@@ -273,6 +290,7 @@ void set_up(SSL_CTX* context) {
   // Session tickets hold the state at the client. A cache in memory would grow with the clients.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
+  if (!OPENSSL_VERSION_PREREQ(3, 5)) SSL_CTX_set_client_hello_cb(context, choose_groups, nullptr);
 }
 
 std::string problem_with(const std::string& file) {

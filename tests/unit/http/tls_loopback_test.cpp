@@ -57,12 +57,14 @@ class tls_client {
     const char* name = nullptr;
     const char* alpn = nullptr;
     int version_max = 0;
+    const char* groups = nullptr;  // The client sends a key share for the first one.
   };
   explicit tls_client(std::uint16_t port) : tls_client(port, settings{}) {}
   tls_client(std::uint16_t port, settings with)
       : plain_(port), context_(SSL_CTX_new(TLS_client_method())) {
     if (with.version_max != 0) SSL_CTX_set_max_proto_version(context_, with.version_max);
     ssl_ = SSL_new(context_);
+    if (with.groups != nullptr) SSL_set1_groups_list(ssl_, with.groups);
     if (with.name != nullptr) SSL_set_tlsext_host_name(ssl_, with.name);
     if (with.alpn != nullptr) {
       SSL_set_alpn_protos(ssl_, reinterpret_cast<const unsigned char*>(with.alpn),
@@ -236,6 +238,22 @@ TEST_F(Tls, NegotiatesHttp11Only) {
   EXPECT_EQ(both.alpn(), "http/1.1");
   tls_client neither(port, {.alpn = "\x02h2"});
   EXPECT_FALSE(neither.connected());
+}
+
+TEST_F(Tls, AsksForAFastKeyExchangeButShutsNoClientOut) {
+  start_tls(echo);
+  for (const char* const name : {"first.test", "a.second.test"}) {
+    const auto chosen = [&](const char* groups, int version_max = 0) {
+      tls_client c(port, {.name = name, .version_max = version_max, .groups = groups});
+      return c.connected() ? SSL_get_negotiated_group(c.ssl()) : 0;
+    };
+    EXPECT_EQ(chosen("P-384:X25519"), NID_X25519);
+    EXPECT_EQ(chosen("X25519:P-384"), NID_X25519);
+    EXPECT_EQ(chosen("P-256:X25519"), NID_X9_62_prime256v1);
+    EXPECT_EQ(chosen("P-384"), NID_secp384r1);
+    EXPECT_EQ(chosen("P-521:P-384"), NID_secp521r1);
+    EXPECT_EQ(chosen("P-384:X25519:P-256", TLS1_2_VERSION), NID_X25519);
+  }
 }
 
 TEST_F(Tls, SpeaksTls12ButNothingOlder) {
