@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs on a host of the cluster. remote.sh sends it there with the other agent files, and calls `main`. It works with release 0.8 and later.
 #
-# All is in ~/.local/state/gossamer: the log, the pid, the secret, the releases, the revoked users and the nodes' control sockets.
+# All is in ~/.local/state/gossamer: the log, the pid, the secret, the releases, the voters, the revoked users and the nodes' control sockets.
 # A command that changes the host finishes even if the operator's connection ends.
 # shellcheck disable=SC2154  # remote.sh sets `secret` and `token`
 set -euo pipefail
@@ -301,7 +301,8 @@ do_roll() {
 do_down() {
   local offset leave_time began=$SECONDS
   rm -f "$state/start"  # The host stays down after a reboot.
-  pid=$(pid_of) || { tell note "was down already" && exit 0; }
+  # The next start may have another inventory, so only crashes and reboots keep the list of voters.
+  pid=$(pid_of) || { rm -f "$state/hosts" && tell note "was down already" && exit 0; }
   follow_log
   offset=$(log_size)
   kill -TERM "$pid"
@@ -313,7 +314,7 @@ do_down() {
     kill -KILL "$pid"
     refuse "it was killed, because it had not ended after $((SECONDS - began)) s"
   fi
-  rm -f "$state/pid"
+  rm -f "$state/pid" "$state/hosts"
   (exit_on_loss "$offset") || { tell note "down, but a node has lost last copies, which the remaining members did not take" && exit 3; }
   tell note down
 }

@@ -14,6 +14,7 @@ text_of_part() { if [[ $1 == app ]]; then echo program; else echo archive; fi; }
 # Prints the variables of a supervisor that runs the release in this folder.
 variables_for() {
   echo "RUNTIME_DIRECTORY=$state/run"
+  echo "GOSSAMER_INTERNAL_HOST_DIR=$state"
   # The scripts of 0.8 keep the lists of revocations here. Otherwise the nodes choose a folder for their application.
   if [[ -e $state/revocations || -e $state/room-revocations ]]; then echo "STATE_DIRECTORY=$state"; fi
   [[ ! -e $1/app ]] || echo "LD_LIBRARY_PATH=$1/libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"

@@ -122,7 +122,8 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options,
       return setup_error{text.error().text};
   }
   settings.state_dir = options.state_dir;
-  // `gossamer cluster` gives each of its nodes a folder, and names the first one for all.
+  // `gossamer cluster` gives each of its nodes a folder, and names the first one for all. The
+  // scripts of deploy/cluster name a folder too.
   const char* const shared_folder = ::secure_getenv("GOSSAMER_INTERNAL_HOST_DIR");
   settings.host_dir = !options.host_dir.empty()  ? options.host_dir
                       : shared_folder != nullptr ? shared_folder
