@@ -6,6 +6,11 @@
 
 namespace gossamer::node {
 
+void metadata_publisher::set_host(std::string_view name) {
+  version_.replace(version_.find(host_metadata) + host_metadata.size(), host_in(version_).size(),
+                   name);
+}
+
 void metadata_publisher::update_unsent(time_point now, const cluster::exchange& links) {
   constexpr duration scan_interval = milliseconds(100);
   if (now < unsent_check_at_) return;

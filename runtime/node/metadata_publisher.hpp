@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,8 @@ class metadata_publisher {
   void set_clientless(bool is_clientless) {
     has_changed_ |= std::exchange(is_clientless_, is_clientless) != is_clientless;
   }
+  /// Renames the host of a node that votes. The caller must then `publish`.
+  void set_host(std::string_view name);
   /// Returns the living members whose link is missing.
   [[nodiscard]] const std::set<node_id>& unlinked() const { return unlinked_; }
 
@@ -50,7 +53,7 @@ class metadata_publisher {
   void renewed() { own_updates_ = 0; }
 
  private:
-  const std::string version_;
+  std::string version_;
   const duration gossip_time_;
   std::set<node_id> unlinked_;
   std::vector<node_id> unsent_;

@@ -174,8 +174,13 @@ void node_core::say_goodbye_if_due(time_point now) {
 
 void node_core::receive_packet(time_point now, const address& source, std::string_view packet,
                                membership::channel channel) {
-  if (packet.starts_with(node_votes::packet_mark)) return votes_.receive_packet(packet, now);
-  execute(now, swim_.receive(now, source, packet, channel));
+  if (!packet.starts_with(node_votes::packet_mark))
+    return execute(now, swim_.receive(now, source, packet, channel));
+  const std::string new_host = votes_.receive_packet(packet, now);
+  if (new_host.empty()) return;
+  metadata_.set_host(new_host);
+  execute(now, metadata_.publish(now, swim_));
+  services_.members_changed();
 }
 
 const membership::member* node_core::living_at(const address& endpoint) const {

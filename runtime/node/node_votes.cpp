@@ -97,16 +97,19 @@ void node_votes::send(const node_id& target, const quorum::vote_status& status) 
 }
 
 // A relay sends only to the target, so a packet makes at most two hops.
-void node_votes::receive_packet(std::string_view packet, time_point now) {
+std::string node_votes::receive_packet(std::string_view packet, time_point now) {
   auto incoming = wire::read_fields<vote_packet>(packet.substr(1));
-  if (!incoming) return;
-  if (incoming->target == members_.self().id) {
-    // The last status of a node that has left may arrive before the next view.
-    const auto* const sender = members_.find(incoming->status.sender);
-    if (sender != nullptr && sender->is_live()) receive(std::move(incoming->status), now);
-    return;
+  if (!incoming) return {};
+  if (incoming->target != members_.self().id) {
+    if (is_linked(incoming->target)) send_packet(incoming->target, std::string(packet));
+    return {};
   }
-  if (is_linked(incoming->target)) send_packet(incoming->target, std::string(packet));
+  // The last status of a node that has left may arrive before the next view.
+  const auto* const sender = members_.find(incoming->status.sender);
+  if (sender == nullptr || !sender->is_live()) return {};
+  std::string new_host = name_beside(sender->record.id);
+  if (new_host.empty()) receive(std::move(incoming->status), now);
+  return new_host;
 }
 
 }  // namespace gossamer::node

@@ -37,7 +37,8 @@ class node_votes : public quorum::host_votes {
   void set_seeds(std::span<const membership::address> seeds, bool has_lookup);
   /// Reports that the address of a member refuses connections, which only its own host can trust.
   void refused_by(const membership::member_record& peer);
-  void receive_packet(std::string_view packet, time_point now);
+  /// Returns the result of `name_beside`, which the caller must publish unless it is empty.
+  [[nodiscard]] std::string receive_packet(std::string_view packet, time_point now);
   /// Reads the members again. Those in `absent` are down, or seem to have ended.
   void follow_members(bool has_joined, const std::set<node_id>& absent, time_point now);
   /// Does what is due, and returns true if the rosters must be made again.

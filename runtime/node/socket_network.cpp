@@ -105,8 +105,11 @@ void socket_network::complete(core_settings& settings) {
       "{}@{}", machine_name(), settings_.host.empty() ? first_address_.ip_text() : settings_.host);
   if (!settings_.host_dir.empty()) {
     host_file_.emplace(home_, settings_.host_dir, [this] { node_->core().votes().saved(); });
-    auto saved = host_file_->load().value_or(quorum::saved_votes{settings.votes.host});
-    settings.votes = {std::move(saved.host), std::move(saved.list), /*has_folder=*/true};
+    auto saved = host_file_->load().value_or(quorum::saved_votes{});
+    const std::string derived_host = quorum::host_name(settings.votes.host);
+    // Without a list, the saved name carries no vote.
+    settings.votes = {saved.list.exists() ? std::move(saved.host) : derived_host,
+                      std::move(saved.list), /*has_folder=*/true, derived_host};
   }
   settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value() ||
                            (store_ && !store_->peers().empty());

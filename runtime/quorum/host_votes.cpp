@@ -62,6 +62,11 @@ void host_votes::set_view(const vote_view& view, time_point now) {
     peers_.clear();
     ask_side_again();
   }
+  if (std::exchange(settings_.host, view.self.host) != view.self.host) {
+    saved_list_ = {};
+    if (saving_list_) saving_list_.emplace();
+    ask_side_again();
+  }
   if (view.is_member && !is_member_) joined_at_ = lost_at_ = now;
   if (has_voteless_ && !view.has_voteless) free_until_ = now + lease_time();
   self_ = view.self;
@@ -82,6 +87,13 @@ void host_votes::set_view(const vote_view& view, time_point now) {
     entry.member = member;
     entry.is_listed = true;
   }
+}
+
+std::string host_votes::name_beside(const node_id& sender) const {
+  const auto place = peers_.find(sender);
+  const bool is_shared = place != peers_.end() && place->second.member.host == settings_.host &&
+                         place->second.member.address != self_.address;
+  return is_shared && settings_.derived_host != settings_.host ? settings_.derived_host : "";
 }
 
 void host_votes::set_seeds(std::set<std::string> addresses, bool has_lookup) {
@@ -171,7 +183,10 @@ void host_votes::declare_ended(const std::set<std::string>& hosts,
 
 std::optional<saved_votes> host_votes::take_unsaved() {
   if (!settings_.has_folder || saving_list_ || list_ == saved_list_) return std::nullopt;
-  return saved_votes{settings_.host, saving_list_.emplace(list_)};
+  saving_list_ = list_;
+  const bool is_alone = names_in(list_.hosts) == std::set{settings_.host} &&
+                        seeds_.size() == seeds_.count(self_.address);
+  return saved_votes{settings_.host, is_alone ? host_list{list_.promise} : list_};
 }
 
 void host_votes::saved() {

@@ -39,7 +39,9 @@ namespace gossamer::quorum {
 struct vote_settings {
   std::string host{};  // Empty for a node that does not vote.
   host_list saved{};
-  bool has_folder = false;         // True if the driver saves what `take_unsaved` returns.
+  bool has_folder = false;  // True if the driver saves what `take_unsaved` returns.
+  /// The name that the host would have without a saved one, if that differs.
+  std::string derived_host{};
   duration interval = seconds(1);  // The probe interval of membership.
   duration hold_time = seconds(60);
 };
@@ -89,7 +91,11 @@ class host_votes {
   void set_needed();
   /// Notes that this node stops.
   void set_leaving();
+  /// The view may give this node's host another name; see `name_beside`.
   void set_view(const vote_view& view, time_point now);
+  /// Returns the name that this node's host must take because this peer has sent a status, or else
+  /// an empty text. A saved name that lives on at another address comes from a copied file.
+  [[nodiscard]] std::string name_beside(const node_id& sender) const;
   /// Takes the IP addresses of the hosts that the sources of seeds name, including this one.
   /// `has_lookup` is false if they are fixed.
   void set_seeds(std::set<std::string> addresses, bool has_lookup);
@@ -101,7 +107,8 @@ class host_votes {
   /// Founds the list anew without these voters, on an operator's word that they have ended. Each
   /// name must be among `vote_report::missing`. Founds the first list if there is none.
   void declare_ended(const std::set<std::string>& hosts, std::uint64_t wall_microseconds);
-  /// Returns the list if it must be saved, and no save is under way. Answer with `saved`.
+  /// Returns the list if it must be saved, and no save is under way. Answer with `saved`. A host
+  /// that is alone saves no list, because it would take it along into a cluster that it joins.
   [[nodiscard]] std::optional<saved_votes> take_unsaved();
   void saved();
 
@@ -169,7 +176,7 @@ class host_votes {
   void found(const std::set<std::string>& voters);
   void send(time_point now);
 
-  const vote_settings settings_;
+  vote_settings settings_;
   vote_member self_;
   bool is_member_ = false;
   bool is_leaving_ = false;

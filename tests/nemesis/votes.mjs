@@ -3,6 +3,7 @@
 //
 //   JOBS_NODE=PROGRAM GOSSAMER_PROGRAM=PROGRAM node votes.mjs [PLAN...] [--repeat N] [--jobs N]
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
 import { eventually, seeDown } from '../cluster/lib/hosts.mjs';
 import { runInNamespaces } from '../cluster/lib/namespaces.mjs';
 import { runOnStage } from '../lib/stage.mjs';
@@ -154,6 +155,35 @@ const plans = {
       await trial.boot(name);
       await trial.serve('ab');
       assert.doesNotMatch(trial.on(without('ab', name))[0].output.slice(offset), /begin empty/);
+    });
+  },
+
+  /** The clone of a voter's disk would otherwise vote twice: with b it would be all voters, while a keeps as half of them. */
+  async cloned_folder(trial) {
+    await trial.begin('ab');
+    cpSync(`${trial.folder}/a/hosts`, `${trial.folder}/c/hosts`);
+    trial.setSeeds('abc');
+    await trial.boot('c');
+    await trial.votersAre('abc');
+    await trial.during('partition', async () => {
+      await trial.serve('bc', { since: trial.cut('a', 'bc') });
+      await trial.refuse('a');
+    });
+  },
+
+  /** A host that has run alone is cut off at its first start as a member. */
+  async once_alone(trial) {
+    await trial.begin('a', { isLoaded: false });
+    await trial.loseState(async () => {
+      await trial.shutDown('a');
+      trial.cut('a', 'bc');
+      trial.setSeeds('abc');
+      await trial.boot('bc', { isLoaded: false });
+      await trial.serve('bc');
+    });
+    await trial.during('partition', async () => {
+      await trial.boot('a', { isLoaded: false });
+      await trial.refuse('a');
     });
   },
 
