@@ -180,10 +180,10 @@ const plans = {
       trial.setSeeds('abc');
       await trial.boot('bc', { isLoaded: false });
       await trial.serve('bc');
-    });
-    await trial.during('partition', async () => {
       await trial.boot('a', { isLoaded: false });
       await trial.refuse('a');
+      await trial.heal();
+      await trial.serve('abc');
     });
   },
 
