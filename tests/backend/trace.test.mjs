@@ -15,6 +15,8 @@ async function prepare(stage) {
     return room === 'team:closed' ? { error: { code: 'members_only', message: 'no' } } : {};
   });
   const [other, home] = await stage.nodesOf(2, { ...backend.options, connection_state_recovery: true, history_rooms: 'chat:*' });
+  // A new member gets all broadcasts until its rooms are known.
+  await until(async () => await other.metric(`link_unfiltered{peer="${home.name}"}`) === 0, 'the filter by room');
   return { other, home, seen: await trace(stage, '--user', '42') };
 }
 
