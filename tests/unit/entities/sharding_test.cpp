@@ -332,6 +332,23 @@ TEST_F(Sharding, ConfirmsNoCallThatEndsAfterTheLease) {
   EXPECT_EQ(all_of_kind<entity_reply>(sent).at(0).status, call_status::unknown);
 }
 
+// The other side of the tie may have been a majority meanwhile.
+TEST_F(Sharding, NeedsAMajorityToServeAgainAfterTheLeaseHasEnded) {
+  serve_here();
+  const shard_index shard = shard_of(key_of(here));
+  const auto serves_as = [&](quorum::standing side) {
+    auto members = roster_with({});
+    members.votes = {/*has_votes=*/true, side};
+    core.set_roster(members, t0);
+    return core.owners().term_of(shard) != 0;
+  };
+
+  EXPECT_TRUE(serves_as(quorum::standing::tied));
+  EXPECT_FALSE(serves_as(quorum::standing::searching));
+  EXPECT_FALSE(serves_as(quorum::standing::tied));
+  EXPECT_TRUE(serves_as(quorum::standing::majority));
+}
+
 TEST_F(Sharding, ServesAboveATermThatAStoreHasRefused) {
   serve_here();
   const shard_index shard = shard_of(key_of(here));
