@@ -184,7 +184,8 @@ void host_votes::declare_ended(const std::set<std::string>& hosts,
 std::optional<saved_votes> host_votes::take_unsaved() {
   if (!settings_.has_folder || saving_list_ || list_ == saved_list_) return std::nullopt;
   saving_list_ = list_;
-  const bool is_alone = names_in(list_.hosts) == std::set{settings_.host} &&
+  // If a lookup names only this host, that is a cluster which has been scaled to one.
+  const bool is_alone = !has_lookup_ && names_in(list_.hosts) == std::set{settings_.host} &&
                         seeds_.size() == seeds_.count(self_.address);
   return saved_votes{settings_.host, is_alone ? host_list{list_.promise} : list_};
 }

@@ -4,7 +4,7 @@
 //   JOBS_NODE=PROGRAM GOSSAMER_PROGRAM=PROGRAM node votes.mjs [PLAN...] [--repeat N] [--jobs N]
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
-import { eventually, seeDown } from '../cluster/lib/hosts.mjs';
+import { eventually, placeOf, seeDown } from '../cluster/lib/hosts.mjs';
 import { runInNamespaces } from '../cluster/lib/namespaces.mjs';
 import { runOnStage } from '../lib/stage.mjs';
 import { patience_ms } from '../lib/wait.mjs';
@@ -173,7 +173,7 @@ const plans = {
 
   /** A host that has run alone is cut off at its first start as a member. */
   async once_alone(trial) {
-    await trial.begin('a', { isLoaded: false });
+    await trial.begin('a', { isLoaded: false, seeds: placeOf('a').address });
     await trial.loseState(async () => {
       await trial.shutDown('a');
       trial.cut('a', 'bc');

@@ -26,12 +26,11 @@ export class VotesTrial extends JobsTrial {
   }
 
   /** Starts these hosts together. With `isLoaded`, each gets calls once it is ready. */
-  async boot(letters, { isLoaded = true } = {}) {
+  async boot(letters, { isLoaded = true, seeds = `file:${this.folder}/seeds` } = {}) {
     const nodes = [];
     for (const letter of letters) {
       const folder = path.join(this.folder, letter);
       mkdirSync(folder, { recursive: true });
-      const seeds = `file:${this.folder}/seeds`;
       nodes.push(await this.add(letter, { GOSSAMER_CLUSTER_STATE_DIR: folder, GOSSAMER_CLUSTER_JOIN: seeds }));
     }
     for (const node of nodes) await node.ready();
