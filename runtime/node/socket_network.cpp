@@ -108,8 +108,8 @@ void socket_network::complete(core_settings& settings) {
     auto saved = host_file_->load().value_or(quorum::saved_votes{});
     const std::string derived_host = quorum::host_name(settings.votes.host);
     // Without a list, the saved name carries no vote.
-    settings.votes = {saved.list.exists() ? std::move(saved.host) : derived_host,
-                      std::move(saved.list), /*has_folder=*/true, derived_host};
+    settings.votes = {saved.list.exists() ? saved.host : derived_host, std::move(saved.list),
+                      /*has_folder=*/true, derived_host};
   }
   settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value() ||
                            (store_ && !store_->peers().empty());
