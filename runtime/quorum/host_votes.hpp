@@ -40,7 +40,7 @@ struct vote_settings {
   std::string host{};  // Empty for a node that does not vote.
   host_list saved{};
   bool has_folder = false;  // True if the driver saves what `take_unsaved` returns.
-  /// The name that the host would have without a saved one, if that differs.
+  /// The name that the host would have without a saved one. It may be empty.
   std::string derived_host{};
   duration interval = seconds(1);  // The probe interval of membership.
   duration hold_time = seconds(60);

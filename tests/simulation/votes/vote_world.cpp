@@ -225,7 +225,8 @@ void vote_world::join(node& subject) {
 }
 
 void vote_world::show_view(node& subject) {
-  quorum::vote_view view{{subject.id, name_of(subject.host), name_of(subject.host)},
+  const std::string own_name = name_of(subject.host);
+  quorum::vote_view view{{subject.id, subject.has_vote ? own_name : "", own_name},
                          subject.is_member};
   for (const node& peer : nodes_) {
     const acquaintance& entry = subject.members[peer.index];
