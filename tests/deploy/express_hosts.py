@@ -159,7 +159,8 @@ class HostsCase(Case):
         self.assertEqual(host.exit_code(), 0, host.log())
         host.sandbox.close()
 
-    def assert_unready_alone(self, host, reason="looks for others"):
+    def assert_unready_alone(self, host, reason="does not listen yet"):
+        """By default, the host must be one that waits for the first address of its seeds."""
         host.wait_for("it lacks members", lambda: reason in get(host.address, 9400, "/readyz")[1])
         self.assertEqual(host.readiness(), 503)
 
