@@ -178,6 +178,7 @@ nav:
           - internals/wire/revocations.md
           - internals/wire/store.md
           - internals/wire/trace.md
+          - internals/wire/votes.md
       - Decisions:
           - Overview: internals/decisions/README.md
           - internals/decisions/lanes.md
@@ -197,6 +198,7 @@ nav:
           - internals/decisions/no-cache-of-the-store.md
           - internals/decisions/filter-by-cost.md
           - internals/decisions/hold-and-resume.md
+          - internals/decisions/one-owner-in-a-partition.md
           - internals/decisions/cluster-messages-with-cereal.md
           - internals/decisions/tls-with-a-shared-key.md
           - internals/decisions/http-without-beast-streams.md
