@@ -234,8 +234,9 @@ void cluster_side::fence(std::function<void()> close_clients) {
 }
 
 bool cluster_side::is_fenced() const {
-  const auto snapshot = has_fence_ ? view() : nullptr;
-  return snapshot != nullptr && snapshot->hosts.is_cut_off;
+  if (!has_fence_ || node_ == nullptr) return false;
+  const auto snapshot = view();
+  return snapshot == nullptr || snapshot->hosts.is_cut_off;
 }
 
 // A request can end with a node that refuses connections before the view has that node.

@@ -517,8 +517,9 @@ bool host_votes::is_silent(const node_id& peer_id) const {
 
 vote_report host_votes::report(time_point now) const {
   vote_report result{verdict_};
-  if (!is_awake_) result.votes = {};
-  if (!result.votes.has_votes) return result;
+  if (!verdict_.has_votes) return result;
+  // A client that a sleeping node admitted would be closed when the node begins to ask for a lease.
+  if (!is_awake_) return {.votes = {}, .is_cut_off = true};
   result.missing = list_.exists()
                        ? missing_since_ | std::views::keys | std::ranges::to<std::vector>()
                        : missing_seeds();

@@ -378,6 +378,20 @@ constexpr auto plantings = std::to_array<std::pair<int, std::uint64_t>>(
      {615, 10},  {616, 57},  {617, 124}, {618, 14},  {619, 11}, {620, 112}, {621, 168},
      {622, 8},   {623, 54},  {624, 6},   {625, 435}});
 
+TEST(NewNode, IsCutOffUntilItsFirstLease) {
+  const time_point now = time_point() + seconds(1);
+  quorum::host_votes votes({"a"}, now);
+  const auto is_cut_off = [&] {
+    (void)votes.update(now, 1);
+    return votes.report(now).is_cut_off;
+  };
+  EXPECT_TRUE(is_cut_off());
+  votes.set_needed();
+  EXPECT_TRUE(is_cut_off());
+  votes.set_view({{{1, 1}, "a"}, /*is_member=*/true}, now);
+  EXPECT_FALSE(is_cut_off());
+}
+
 TEST(PlantedVoteDefects, AreFound) {
   for (const auto& [defect, first] : plantings) {
     const auto finds = [defect](std::uint64_t attempt) {
