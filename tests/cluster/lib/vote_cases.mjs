@@ -144,5 +144,5 @@ export const listInStateDirectory = inScene(async (stage) => {
   await stage.node(env);
   const file = path.join(stage.folder, `host-${os.hostname()}`, 'hosts');
   await waitFor(() => fs.existsSync(file), 'the saved list');
-  assert.match(fs.readFileSync(file, 'utf8'), /^gossamer hosts 1\n[^]*\nvoter \S+@127\.0\.0\.11\nend\n$/);
+  assert.match(fs.readFileSync(file, 'utf8'), /^gossamer hosts 1\nself \S+@127\.0\.0\.11\n[^]*\nend\n$/);
 });
