@@ -16,15 +16,21 @@ namespace {
 
 // How long the last answer may take before the connection is closed anyway.
 constexpr milliseconds flush_time_max{30'000};
+// A stop leaves a new connection this time for its first request. Clients repeat a request that
+// meets a close only if they have used the connection before.
+constexpr milliseconds first_request_time{1'000};
 constexpr std::size_t body_piece_bytes = std::size_t{128} << 10U;
 
 }  // namespace
 
 http_protocol::http_protocol(connection& client, lane_server& lane_part,
                              std::shared_ptr<const void> surplus)
-    : connection_(client), server_(lane_part), surplus_(std::move(surplus)) {
+    : connection_(client),
+      server_(lane_part),
+      surplus_(std::move(surplus)),
+      opened_at_(lane_part.home().now()) {
   // A client that sends nothing is closed after this time. A TLS handshake has the same time.
-  connection_.wake_at(server_.home().now() + server_.head_time(surplus_ != nullptr));
+  connection_.wake_at(opened_at_ + server_.head_time(surplus_ != nullptr));
 }
 
 http_protocol::~http_protocol() {
@@ -377,9 +383,9 @@ bool http_protocol::keeps_flushing(time_point now) const {
 }
 
 void http_protocol::on_stopping() {
-  if (slots_.empty() && incoming_ == nullptr) {
-    connection_.close_after_flush(flush_time_max, errc::server_stopping);
-  }
+  if (!slots_.empty() || incoming_ != nullptr) return;
+  if (first_place_ == 0) return update_timer();
+  connection_.close_after_flush(flush_time_max, errc::server_stopping);
 }
 
 std::size_t http_protocol::buffered_bytes() const {
@@ -412,6 +418,8 @@ void http_protocol::update_timer() {
     connection_.wake_at(connection_.last_progress() + options.write_stall_max);
   } else if (incoming_ != nullptr && !incoming_->deferred) {
     connection_.wake_at(incoming_->deadline);
+  } else if (slots_.empty() && first_place_ == 0 && server_.is_stopping()) {
+    connection_.wake_at(opened_at_ + first_request_time);
   } else if (slots_.empty()) {
     connection_.wake_at(now + (first_place_ == 0 ? server_.head_time(surplus_ != nullptr)
                                                  : options.keep_alive_timeout));

@@ -112,6 +112,7 @@ class http_protocol final : public protocol, public exchange_owner {
   connection& connection_;
   lane_server& server_;
   const std::shared_ptr<const void> surplus_;
+  const time_point opened_at_;
   std::unique_ptr<incoming_request> incoming_;
   std::vector<slot> slots_;
   std::shared_ptr<body_transfer> transfer_;

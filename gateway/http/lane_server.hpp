@@ -59,6 +59,7 @@ class lane_server final : private timer {
   /// From now on, each connection is closed after its next answer. Runs on: any thread.
   void close_after_answers() { closes_after_answers_ = true; }
   [[nodiscard]] bool closes_after_answers() const { return closes_after_answers_ || stopping_; }
+  [[nodiscard]] bool is_stopping() const { return stopping_; }
 
   void count_request() { requests_.fetch_add(1, std::memory_order_relaxed); }
   void count_accept_pause() { accept_pauses_.fetch_add(1, std::memory_order_relaxed); }

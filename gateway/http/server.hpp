@@ -59,9 +59,10 @@ class server {
   /// new connections elsewhere. Idle connections stay, because a request may be on its way. This
   /// applies to all lanes, even busy lanes, as soon as the call returns. Runs on: any thread.
   void close_after_answers();
-  /// Closes idle connections now, and busy connections after their answer. Aborts what is left
-  /// after `timeout`, including connections that no longer speak HTTP. When no connection is left,
-  /// calls `done`, which may be empty, on some lane.
+  /// Closes idle connections now, and busy connections after their answer. A new connection has
+  /// one second from its start for its first request. Aborts what is left after `timeout`,
+  /// including connections that no longer speak HTTP. When no connection is left, calls `done`,
+  /// which may be empty, on some lane.
   void close_connections(milliseconds timeout, std::function<void()> done);
   /// Until this time, `close_connections` and `cut_off` leave the clients that keep reading
   /// connected, and `done` does not wait for them. It is in the past unless

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <future>
+#include <limits>
 #include <mutex>
 #include <utility>
 
@@ -26,11 +27,27 @@ constexpr milliseconds reported_hold_min{100};
 
 // Closes all connections of an HTTP server, and waits for that until `until`. A lane that is late
 // closes its connections afterwards, at the latest when it ends.
+//
+// A polling client whose session is elsewhere goes on through another node, if its poll is
+// answered. So the `forwarder`, which may be null, releases polls for as long as they can arrive.
 void close_and_wait(lane_group& lanes, http::server& http_server, milliseconds timeout,
-                    time_point until) {
-  const auto closed = std::make_shared<std::promise<void>>();
-  http_server.close_connections(timeout, [closed] { closed->set_value(); });
-  if (!lanes.await(closed->get_future(), until)) http_server.cut_off();
+                    time_point until, forwarding::session_forwarder* forwarder = nullptr) {
+  constexpr milliseconds step{50};
+  constexpr milliseconds release_time{1'500};
+  const auto done = std::make_shared<std::promise<void>>();
+  const std::future<void> closed = done->get_future();
+  if (forwarder != nullptr) forwarder->close_relayed(std::numeric_limits<std::size_t>::max());
+  http_server.close_after_answers();
+  http_server.close_connections(timeout, [done] { done->set_value(); });
+  if (forwarder != nullptr) {
+    const time_point released_by = clock::now() + std::min(release_time, timeout / 2);
+    while (clock::now() < released_by) {
+      forwarder->release_polls();
+      if (lanes.await(closed, clock::now() + step)) break;
+    }
+    forwarder->end_clients();
+  }
+  if (!lanes.await(closed, until)) http_server.cut_off();
 }
 
 }  // namespace
@@ -112,25 +129,14 @@ void server::parts::stop_sequence::close_sessions() {
     engine->close(timeout_ / 2, [done] { done->set_value(); });
   }
   for (const auto& future : closed) (void)parts_.runtime->lanes().await(future, until);
-  if (parts_.forwarder != nullptr) end_forwarded_clients();
   const auto time_left = std::chrono::duration_cast<milliseconds>(until - clock::now());
   close_and_wait(parts_.runtime->lanes(), *parts_.http_server, std::max(time_left, milliseconds(1)),
-                 until + milliseconds(500));
+                 until + milliseconds(500), parts_.forwarder.get());
   // Clients that reach their sessions through other nodes get the same time for their last
   // messages.
   while (parts_.forwarder != nullptr && !parts_.forwarder->is_idle() && clock::now() < until) {
     parts_.runtime->lanes().wait_until(clock::now() + milliseconds(5));
   }
-}
-
-// A polling client whose session is elsewhere goes on through another node, if its poll is
-// answered.
-void server::parts::stop_sequence::end_forwarded_clients() {
-  constexpr milliseconds step{50};
-  parts_.http_server->close_after_answers();
-  for (int attempt = 0; attempt < 10 && parts_.forwarder->release_polls(); ++attempt)
-    parts_.runtime->lanes().wait_until(clock::now() + step);
-  parts_.forwarder->end_clients();
 }
 
 // Gives the readers' extra time to clients at other nodes, while those nodes report progress.

@@ -37,7 +37,6 @@ class server::parts::stop_sequence {
   void stop_listening();
   void drain();
   void close_sessions();
-  void end_forwarded_clients();
   void await_forwarded_output();
   void await_readers();
   void close_ops();

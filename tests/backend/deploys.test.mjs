@@ -133,6 +133,21 @@ scene('quiet clients keep their sessions when the node stops that relays them', 
   assert.deepEqual([upgraded.ends, polling.ends], [['transport close'], []]);
 });
 
+scene('a poll that follows its connection after the stop has begun is answered, and its session stays', async (stage) => {
+  const [owner, front] = await stage.nodesOf(2);
+  const path = '/socket.io/?EIO=4&transport=polling';
+  const { sid } = JSON.parse((await (await fetch(owner.url + path)).text()).slice(1));
+  const [fresh, used] = [net.connect(front.port, '127.0.0.1'), net.connect(front.port, '127.0.0.1')];
+  used.write('GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n');
+  await once(used, 'data');
+  const stopped = front.stop();
+  await once(used.resume(), 'end');
+  fresh.write(`GET ${path}&sid=${sid} HTTP/1.1\r\nHost: x\r\n\r\n`);
+  assert.match((await fresh.toArray()).join(''), /^HTTP\/1.1 200 [^]*\r\n\r\n6$/);
+  await stopped;
+  assert.equal(await (await fetch(`${owner.url}${path}&sid=${sid}`, { method: 'POST', body: '6' })).text(), 'ok');
+});
+
 scene('no event is stored in ordinary times, and only the marker of the last stop lets a client recover', async (stage) => {
   const [first, second, third] = await stage.nodesOf(3);
   const [dropped, deaf] = [await stage.connect(first, { sub: '1' }), await stage.connect(first, { sub: '2' })];

@@ -306,6 +306,22 @@ TEST_F(Listener, ClosesIdleConnectionsAndFinishesAnswersWhenTheServerStops) {
   done.get_future().wait();
 }
 
+TEST_F(Listener, AnswersTheFirstRequestOfAConnectionThatBeganJustBeforeTheStop) {
+  start([](const std::shared_ptr<exchange>& x) { echo(x); });
+  client used(port);
+  client fresh(port);
+  used.write("GET /used HTTP/1.1\r\nHost: x\r\n\r\n");
+  used.read_answer();
+  std::promise<void> done;
+  http->close_connections(seconds(20), [&done] { done.set_value(); });
+  EXPECT_EQ(used.read_all(), "");
+  fresh.write("GET /first HTTP/1.1\r\nHost: x\r\n\r\n");
+  EXPECT_EQ(fresh.read_answer().body, "GET /first\n");
+  used.close();
+  fresh.close();
+  done.get_future().wait();
+}
+
 class RoutedServer : public loopback {
  protected:
   void start_routes() {
