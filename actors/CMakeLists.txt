@@ -13,7 +13,7 @@ add_library(gossamer_actors STATIC
   recovery/moved_data.cpp recovery/recovery.cpp recovery/recovery_log.cpp recovery/recovery_nodes.cpp
   recovery/away_sessions.cpp recovery/return_ticket.cpp recovery/tail_transfer.cpp
   recovery/lane_mover.cpp recovery/session_router.cpp
-  remote/actor_names.cpp remote/named_actors_caf.cpp remote/actor_router_caf.cpp
+  remote/actor_names.cpp remote/named_actors_caf.cpp remote/actor_router_caf.cpp remote/actor_router_find_caf.cpp
   remote/remote_proxy_caf.cpp remote/addressed_actor_caf.cpp remote/socket_address.cpp remote/socket_messages_caf.cpp
   remote/message_content_caf.cpp remote/stream_failures_caf.cpp
   supervision/actor_service_caf.cpp supervision/request_tracker_caf.cpp supervision/stable_handle_caf.cpp
