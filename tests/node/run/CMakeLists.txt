@@ -1,5 +1,5 @@
 # The commands `gossamer run` and `gossamer reload`, and the help of the package's command.
-foreach(name start stop reload help work habits exit_codes full closes counts)
+foreach(name start stop reload help work habits exit_codes full closes counts ports)
   gossamer_node_test(run_${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${program})
 endforeach()
 gossamer_long(node_run_exit_codes_control PART node_controls COMMAND ${node_test} exit_codes.test.mjs ENVIRONMENT CONTROL=1)

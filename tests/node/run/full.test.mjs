@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { io } from 'socket.io-client';
 import { until } from '../../lib/launcher.mjs';
 import { childrenOf } from '../project.mjs';
-import { Site, ask } from './lib.mjs';
+import { Site, acceptorsOf, ask, source } from './lib.mjs';
 
 const limit = 256;
 /** No client gets the highest 64 descriptors. A process may have a few files open for a moment. */
@@ -35,12 +35,13 @@ async function crowd(site, transport) {
   return clients;
 }
 
-/** Opens more connections than a process can hold, and waits until some are closed. */
-async function silentConnections(site) {
+/** Opens more connections than a process can hold, and waits until some are closed. `meanwhile` runs before that wait. */
+async function silentConnections(site, meanwhile = () => {}) {
   const { port } = new URL(site.url);
   const sockets = Array.from({ length: limit + 50 }, () => net.connect(port, '127.0.0.1').on('error', () => {}));
   const close = () => sockets.forEach((socket) => socket.destroy());
   site.t.after(close);
+  await meanwhile(sockets);
   await until(() => sockets.filter(({ destroyed }) => destroyed).length >= sockets.length - openMax, 'the refusals');
   return close;
 }
@@ -79,11 +80,36 @@ test('a worker gets connections again after its application has used up the desc
 test('the primary can replace a worker for which too many connections wait', async (t) => {
   const site = await limitedSite(t);
   const worker = await site.hang();
+  // From a reload on, the primary accepts until the lone worker takes the port again.
+  site.write('process.exit(1)');
+  assert.match(await site.reload(), /^1 /);
+  site.write(source(2));
   const close = await silentConnections(site);
   assertReserve(site.app.pid);
   const reloaded = site.reload();
   await until(() => childrenOf(site.app.pid).some((pid) => pid !== worker), 'a new worker');
   close();
   process.kill(worker, 'SIGKILL');
+  assert.match(await reloaded, /^0 /);
+});
+
+test('the primary keeps its reserve when a reload gives it the connections that wait for a lone worker', async (t) => {
+  const site = await limitedSite(t);
+  await until(() => acceptorsOf(site).join() === site.workers.join(), 'the loan of the port');
+  const worker = await site.hang();
+  site.write(`const timer = setInterval(() => {
+    if (!require('node:fs').existsSync('go')) return;
+    clearInterval(timer);
+    ${source(2)}
+  }, 50);`);
+  let reloaded;
+  const close = await silentConnections(site, async (sockets) => {
+    await until(() => sockets.every(({ connecting }) => !connecting), 'the connections');
+    reloaded = site.reload();
+  });
+  assertReserve(site.app.pid);
+  close();
+  process.kill(worker, 'SIGKILL');
+  fs.writeFileSync(`${site.folder}/go`, '');
   assert.match(await reloaded, /^0 /);
 });

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { io } from 'socket.io-client';
 import { Process, isAlive, patience_ms, program, temporaryFolder, until } from '../../lib/launcher.mjs';
-import { childrenOf, fromRoot, makeProject, urlOf } from '../project.mjs';
+import { childrenOf, fromRoot, makeProject, readProc, urlOf } from '../project.mjs';
 
 const cli = fromRoot('gateway/npm_package/cli.cjs');
 export const rules = { GOSSAMER_AFFINITY: 'query:game' };
@@ -20,6 +20,22 @@ export const ask = (socket, code) => socket.timeout(patience_ms).emitWithAck('ru
 export const descendantsOf = (pid) => childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)]);
 export const allEnded = (pids) => until(() => !pids.some(isAlive), `the end of ${pids}`);
 export const workersIn = (text) => /serves? \((.*?)\)/.exec(text)[1].split(', ').map(Number);
+
+/** Returns the inode of the listening socket, in the notation of an epoll set. */
+export function listenerOf({ url }) {
+  const ending = `:${Number(new URL(url).port).toString(16).toUpperCase().padStart(4, '0')}`;
+  const row = fs.readFileSync('/proc/net/tcp', 'utf8').split('\n').map((line) => line.trim().split(/\s+/))
+    .find(([, local, , state]) => local?.endsWith(ending) && state === '0A');
+  return row && `ino:${Number(row[9]).toString(16)} `;
+}
+
+/** Returns the processes that watch the site's port. */
+export function acceptorsOf(site) {
+  const listener = listenerOf(site);
+  const watches = (pid) => fs.globSync(`${pid}/fdinfo/*`, { cwd: '/proc' })
+    .some((file) => readProc(fs.readFileSync, file).includes(listener));
+  return listener ? [site.app.pid, ...childrenOf(site.app.pid)].filter(watches) : [];
+}
 
 export async function exitCodeOf(command) {
   return (await command.waitFor(() => command.exit, 'the end')).code;

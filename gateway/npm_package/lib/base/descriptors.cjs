@@ -33,7 +33,7 @@ function isAmongHighest(fd, share) {
 /** @type {(socket: any) => boolean} true if the connection may serve a request, but must not begin a session or a WebSocket */
 const isSurplus = (socket) => isAmongHighest(socket._handle?.fd, 1);
 
-/** @type {(handle?: { fd: number }) => boolean} */
+/** @type {(handle?: { fd: number }) => boolean} true if no client may hold the descriptor of this new connection */
 const mustClose = (handle) => isAmongHighest(handle?.fd ?? -1, 0.5);
 
 let isGuarding = false;
@@ -45,13 +45,4 @@ function guardServers() {
   subscribe('net.server.socket', (/** @type {any} */ { socket }) => mustClose(socket._handle) && socket.destroy());
 }
 
-/** @param {object} port is the handle of a port whose connections Node's `cluster` queues for its workers */
-function guardPort(port) {
-  /** @type {Function} */
-  let accept = Reflect.get(port, 'onconnection');
-  /** @type {(errno: number, connection?: { fd: number, close(): void }) => void} */
-  const guarded = (errno, connection) => (mustClose(connection) ? connection?.close() : accept.call(port, errno, connection));
-  Object.defineProperty(port, 'onconnection', { get: () => guarded, set(listener) { accept = listener; } });
-}
-
-module.exports = { guardPort, guardServers, isSurplus };
+module.exports = { guardServers, isSurplus, mustClose };

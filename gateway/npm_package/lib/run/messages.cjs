@@ -12,6 +12,7 @@
  * @property {boolean} [hasAffinity]
  * @property {boolean} [hasDebugger]
  * @property {boolean} [hasCalledListen]
+ * @property {boolean} [canBorrow] The worker's release knows the message `lend`, which carries a port's handle.
  * @property {boolean} [hasLostPort] The worker has closed all its ports, or those of a Socket.IO server.
  * @property {number} [exitCode] what the application has assigned to `process.exitCode`
  * @property {string[]} [addresses] the addresses that it shares with other workers
@@ -22,15 +23,17 @@
  * @property {number} [clients]
  * @typedef {{ type: 'status', status: Status } | { type: 'output', text: string } | { type: 'stop', signal: NodeJS.Signals }
  *   | { type: 'retire', drainMs?: number, defaultDrainMs: number, spreadMs: number }
+ *   | { type: 'lend', loanNumber: number, backlog: number } | { type: 'borrowed', loanNumber: number } | { type: 'endLoans' }
  *   | { type: 'plan', plan: { stopMs: number, ignoresListener: boolean, isAlone?: boolean } }} Message
  */
 
 const cmd = 'NODE_GOSSAMER';
 
-/** @type {(peer: { send?: Function }, message: Message) => void} A peer that has ended is no error. */
-const send = (peer, message) => peer.send?.({ cmd, ...message }, () => {});
+/** @type {(peer: { send?: Function }, message: Message, handle?: object) => void} A peer that has ended is no error. */
+const send = (peer, message, handle) => peer.send?.({ cmd, ...message }, handle, () => {});
 
-/** @type {(peer: NodeJS.EventEmitter, listener: (message: Message) => void) => unknown} */
-const receive = (peer, listener) => peer.on('internalMessage', (message) => message.cmd === cmd && listener(message));
+/** @type {(peer: NodeJS.EventEmitter, listener: (message: Message, handle?: object) => void) => unknown} */
+const receive = (peer, listener) =>
+  peer.on('internalMessage', (message, handle) => message.cmd === cmd && listener(message, handle));
 
 module.exports = { receive, send };

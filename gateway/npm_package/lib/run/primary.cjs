@@ -7,13 +7,13 @@ const { isatty } = require('node:tty');
 const { hintsFor } = require('./arguments.cjs');
 const { listenForReloads } = require('./control.cjs');
 const { usableCores } = require('./cores.cjs');
-const { HeldPorts } = require('./held_ports.cjs');
 const { unservedText } = require('./losses.cjs');
 const { receive, send } = require('./messages.cjs');
 const { locate, workingFolder } = require('./paths.cjs');
+const { Ports } = require('./ports.cjs');
 const { keepSocketFiles, restoreSocketFiles } = require('./socket_files.cjs');
 const { Supervisor } = require('./supervisor.cjs');
-const { closeSurplusConnections, closeUnansweredConnections } = require('./unanswered_connections.cjs');
+const { closeUnansweredConnections } = require('./unanswered_connections.cjs');
 const { explainCount, workerRange } = require('./worker_count.cjs');
 const { findProgram } = require('../child/program.cjs');
 const { cluster, hasCluster, isDiskFull } = require('../process/groups.cjs');
@@ -54,16 +54,15 @@ class Primary {
   #options;
   #folder;
   #supervisor;
-  #heldPorts;
+  #ports;
 
   /** @param {ReturnType<typeof import('./arguments.cjs').parseRun>} options */
   constructor(options) {
     this.#options = options;
     this.#folder = workingFolder(options.script);
     this.#supervisor = new Supervisor(this.#rangeOf(options), { ...options, isDiskFull });
-    closeSurplusConnections();
     keepSocketFiles(log);
-    this.#heldPorts = options.stopsFirst ? new HeldPorts() : undefined;
+    this.#ports = new Ports();
     if (options.stopsFirst) cluster.schedulingPolicy = cluster.SCHED_RR;
   }
 
@@ -108,7 +107,10 @@ class Primary {
   #step() {
     const elapsedMs = performance.now() - this.#steppedAt;
     this.#steppedAt += elapsedMs;
-    for (const effect of this.#supervisor.advance(elapsedMs)) this.#apply(effect);
+    const effects = this.#supervisor.advance(elapsedMs);
+    const { id, status } = this.#supervisor.loneWorker ?? {};
+    this.#ports.lendTo(status?.canBorrow && !this.#obstacle ? this.#processes.get(id) : undefined);
+    for (const effect of effects) this.#apply(effect);
   }
 
   /** @type {(effect: import('./supervisor.cjs').Effect) => unknown} */
@@ -121,8 +123,8 @@ class Primary {
       case 'makeWay':
         if (worker) this.#sendPlan(worker, { ignoresListener: true }, effect.drainMs);
         return this.#apply({ type: 'stop', id: effect.id, signal: 'SIGTERM' });
-      case 'holdPorts': return this.#heldPorts?.hold();
-      case 'releasePorts': return this.#heldPorts?.release();
+      case 'holdPorts': return this.#ports.hold();
+      case 'releasePorts': return this.#ports.release();
       case 'stop': return worker?.connected ? send(worker, { type: 'stop', signal: effect.signal }) : worker?.kill(effect.signal);
       case 'signal': return worker?.kill(effect.signal);
       case 'log': return log(effect.id ? `worker ${worker?.pid ?? 'without a process'} ${effect.text}` : effect.text);
@@ -211,12 +213,17 @@ class Primary {
       if (!worker.pid) return;
       this.#processes.set(id, worker.once('exit', (code, signal) => onEnd(signal ?? `code ${code}`)));
       closeUnansweredConnections(worker.once('disconnect', () => this.#supervisor.onDisconnect(id)));
-      // The answer to `listen` must find the file, because many applications then change its mode.
-      worker.prependListener('internalMessage', ({ act }) => act === 'queryServer' && restoreSocketFiles());
+      worker.prependListener('internalMessage', ({ act }) => {
+        // The answer to `listen` must find the file, because many applications then change its mode.
+        if (act === 'queryServer') restoreSocketFiles();
+        // The worker's ports change, so the next step lends them anew.
+        if (act === 'queryServer' || act === 'close') this.#ports.endLoansOf(worker);
+      });
       this.#sendPlan(worker, { ignoresListener: false, isAlone: range.min === 1 });
       worker.on('message', (message) => (message === 'ready' ? this.#supervisor.onReady(id) : this.#noteClusterAdapter(message)));
       this.#supervisor.onStatus(id, { hasDebugger: this.#options.flags.some((flag) => /^--inspect-(brk|wait)/.test(flag)) });
-      receive(worker, (message) => {
+      receive(worker, (message, handle) => {
+        if (message.type === 'borrowed') this.#ports.onBorrowed(message.loanNumber, handle);
         if (message.type === 'output') output = message.text;
         if (message.type !== 'status') return;
         this.#supervisor.onStatus(id, message.status);

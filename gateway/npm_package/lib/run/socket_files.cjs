@@ -38,7 +38,7 @@ function keepFile(file, handle, log) {
   });
 }
 
-/** @param {(text: string) => void} log Call it before `HeldPorts` is made, which replaces the ports' handles. */
+/** @param {(text: string) => void} log Call it before `Ports` is made, which replaces the ports' handles. */
 function keepSocketFiles(log) {
   wrap(Server.prototype, 'listen', (server, listen, args) => {
     const file = args[0]?.path;

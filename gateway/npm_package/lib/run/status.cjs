@@ -44,7 +44,7 @@ function statusOf(isSignalled) {
   const hasAffinity = servingIntegrations().some(({ affinity }) => affinity);
   return {
     isReady: ports > 0 && !hasLostPort && (isReady || !serverCount), isSignalled, hasCalledListen, hasLostPort,
-    expectsPeers: expectsPeers(process.env) || hasAffinity, hasAffinity,
+    expectsPeers: expectsPeers(process.env) || hasAffinity, hasAffinity, canBorrow: true,
     hasDebugger: process.features.inspector && require('node:inspector').url() !== undefined,
     exitCode: Number(process.exitCode ?? 0), addresses: listeners.addresses, unserved: unservedAddresses(),
     ports, servers: serverCount, keys, clients,

@@ -99,6 +99,11 @@ class Supervisor {
     return [...this.workers.values()].filter(({ state }) => states.includes(state));
   }
 
+  /** The worker that may accept by itself, because no other one should get a share of the connections. */
+  get loneWorker() {
+    return this.workerCount === 1 && !this.#start ? this.workersIn('serving').at(0) : undefined;
+  }
+
   /** @param {Request} request gets exactly one effect `served` or `failed` */
   reload(request) {
     if (this.#stop) this.#refuse(request, 'the application is stopping');

@@ -1,9 +1,6 @@
-// Closes the connections that Node's primary would keep for ever, or without a bound: those whose worker has ended or has no free
-// descriptor for them, and those that would take the primary's last descriptors while no worker accepts.
+// Closes the connections that Node's primary would keep for ever: those whose worker has ended, or has no descriptor for them.
 'use strict';
-const { Server } = require('node:net');
 const { setImmediate } = require('node:timers');
-const { guardPort } = require('../base/descriptors.cjs');
 const { wrap } = require('../base/internals.cjs');
 
 /** @param {import('node:child_process').ChildProcess} worker */
@@ -23,13 +20,4 @@ function closeUnansweredConnections(worker) {
   worker.once('exit', () => setImmediate(() => connections.forEach((connection) => connection.close())));
 }
 
-/** Call it before `HeldPorts` is made, which replaces the ports' handles. */
-function closeSurplusConnections() {
-  wrap(Server.prototype, 'listen', (server, listen, args) => {
-    // The socket for `reload` is given as a string.
-    if (typeof args[0] === 'object') server.prependOnceListener('listening', () => guardPort(server._handle));
-    return listen.apply(server, args);
-  });
-}
-
-module.exports = { closeSurplusConnections, closeUnansweredConnections };
+module.exports = { closeUnansweredConnections };

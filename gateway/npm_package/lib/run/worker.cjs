@@ -2,6 +2,7 @@
 'use strict';
 const { setImmediate, setTimeout } = require('node:timers');
 const { inspect } = require('node:util');
+const { borrow, endLoans } = require('./borrowed_ports.cjs');
 const { receive, send } = require('./messages.cjs');
 const { listeningServers, statusOf, watchPorts } = require('./status.cjs');
 const { wrap } = require('../base/internals.cjs');
@@ -90,6 +91,14 @@ function watchSignals() {
   follow({ stopMs, ignoresListener: false });
 }
 
+/** A new `run` needs the ports of one that was killed. The listeners of `disconnect` may run much later than this. */
+function watchPrimary() {
+  wrap(process, 'emit', (_, emit, args) => {
+    if (args[0] === 'disconnect') endLoans();
+    return emit.apply(process, args);
+  });
+}
+
 function watchQueries() {
   wrap(cluster, '_getServer', (_, getServer, [server, options, done]) => {
     queryCount++;
@@ -118,10 +127,13 @@ function followPrimary() {
   };
   listeners.watch();
   watchSignals();
+  watchPrimary();
   watchQueries();
   watchPorts(report);
   watchErrors();
-  receive(process, (message) => {
+  receive(process, (message, handle) => {
+    if (message.type === 'lend') borrow(message, handle);
+    if (message.type === 'endLoans') endLoans();
     if (message.type === 'plan') follow(message.plan);
     if (message.type === 'stop') stop(message.signal);
     if (message.type === 'retire') retireAndStop(message);
