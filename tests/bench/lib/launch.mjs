@@ -3,7 +3,7 @@ import { Process } from '../../lib/launcher.mjs';
 
 const stop_ms = 5000;
 
-/** Starts a server and waits until it is ready. `ending()` says how it has ended, if it has. */
+/** Starts a server and waits until it is ready. `ending()` says how it has ended, and `says(text)` waits for output. */
 export async function launch(command, env) {
   const server = new Process(['taskset', '-c', '0', ...command], { env: { NODE_ENV: 'production', ...env }, echo: true });
   // Only the standard output counts, because a server may log these words before it is ready.
@@ -14,5 +14,6 @@ export async function launch(command, env) {
     throw error;
   });
   const ending = () => (server.alive() ? undefined : server.child.signalCode ?? `exit code ${server.child.exitCode}`);
-  return { port: Number(env.PORT), pid: server.pid, ending, stop: () => server.end('SIGTERM', stop_ms) };
+  const says = (text) => server.says(text);
+  return { port: Number(env.PORT), pid: server.pid, ending, says, stop: () => server.end('SIGTERM', stop_ms) };
 }

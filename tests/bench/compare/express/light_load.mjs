@@ -1,11 +1,9 @@
 // The clients and the operations of the light load.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { releases } from '../../../clients/lib/deps.mjs';
 import { until } from '../../../lib/launcher.mjs';
+import { ask, connect } from './clients.mjs';
 
 const resident_count = 96;
-const timeout_ms = 20_000;
 const text = 'x'.repeat(64);
 
 /** @typedef {{ key: string, label: string, rate: number, operate: (load: Load, index: number) => Promise<void> }} Row */
@@ -46,23 +44,13 @@ export class Load {
 
   async start() {
     for (let index = 0; index < resident_count; index++) {
-      const socket = await this.#connect(index, { user: `resident ${index}` }, false);
+      const socket = await connect(this.#ports, index, { auth: { user: `resident ${index}` } });
       this.#residents.push(socket.on('told', () => this.#undelivered_count--));
     }
   }
 
   stop() {
     for (const socket of this.#residents) socket.close();
-  }
-
-  /** @type {(index: number, auth: object, polls: boolean) => Promise<any>} */
-  async #connect(index, auth, polls) {
-    const transports = polls ? ['polling', 'websocket'] : ['websocket'];
-    const url = `http://127.0.0.1:${this.#ports[index % this.#ports.length]}`;
-    const socket = releases[0].io(url, { transports, auth, forceNew: true, reconnection: false });
-    const signal = AbortSignal.timeout(timeout_ms);
-    await Promise.all([once(socket, 'connect', { signal }), polls && once(socket.io.engine, 'upgrade', { signal })]);
-    return socket;
   }
 
   /** @param {number} index */
@@ -72,7 +60,7 @@ export class Load {
 
   /** @type {(socket: any, ...event: string[]) => Promise<void>} */
   async ask(socket, ...event) {
-    assert.equal(await socket.timeout(timeout_ms).emitWithAck(...event, text), text);
+    assert.equal(await ask(socket, ...event, text), text);
   }
 
   /** @type {(socket: any, receiver_index: number) => Promise<void>} */
@@ -83,7 +71,8 @@ export class Load {
 
   /** A client connects, sends its events or else one echo, and leaves. */
   async visit(index, { hasUser = false, polls = false, event_count = 0 }) {
-    const socket = await this.#connect(index, hasUser ? { user: `visitor ${this.#visit_count++}` } : {}, polls);
+    const auth = hasUser ? { user: `visitor ${this.#visit_count++}` } : {};
+    const socket = await connect(this.#ports, index, { auth, ...polls && { transports: ['polling', 'websocket'] } });
     if (event_count === 0) await this.ask(socket, 'echo');
     for (let event = 0; event < event_count; event++) await this.tell(socket, index + event);
     socket.close();

@@ -3,14 +3,13 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { choose, helpList, interleave, requirePrograms, required, runLog, startBenchmark } from '../../lib/driver.mjs';
-import { median, pairedRatios } from '../../lib/figures.mjs';
-import { launch } from '../../lib/launch.mjs';
 import * as option from '../../lib/options.mjs';
-import { cpuMicroseconds, withDescendants } from '../../lib/processes.mjs';
+import { cpuMicroseconds } from '../../lib/processes.mjs';
 import { markdownTable, threeDigits, whole } from '../../lib/tables.mjs';
 import { prepareNodeCluster } from '../servers.mjs';
 import { Load, rows as allRows } from './light_load.mjs';
-import { serversOf } from './servers.mjs';
+import { packageOption, serversOf, withServers } from './servers.mjs';
+import { pairedCell, workersTitle } from './table.mjs';
 
 /** The nodes adapt to the mix of joins and broadcasts within this time. */
 const lead_seconds = 8;
@@ -24,6 +23,7 @@ const settings = startBenchmark({
   'warm-up': option.count(3, 'seconds\' worth of each row\'s operations for each worker, at full speed', 0),
   rest: option.count(30, 'seconds before the idle cost is measured', 0),
   ...option.comparison,
+  ...packageOption,
 }, { operands: '[ROW...]', help: () => helpList('Rows', allRows.map((row) => [row.key, row.label])) });
 const rows = choose(allRows, settings.operands, 'row');
 const serversWith = (env) => serversOf({ ...settings, node_flags: [] }, path.join(import.meta.dirname, 'light_app.mjs'), env);
@@ -89,36 +89,23 @@ async function measure(subjects, worker_count) {
 }
 
 /** Returns the table's columns for this number of workers, one for each setting of gossamer. Each begins with its title. */
-async function columnsOf(worker_count) {
-  const started = [];
-  const subjects = [];
-  try {
-    for (const server of worker_count > 1 ? [...servers, filteringServer] : servers) {
-      const roots = [];
-      const run = async (command, env) => {
-        started.unshift(await launch(command, env));
-        roots.push(started[0].pid);
-      };
-      const load = new Load(await (worker_count > 1 ? server.startWorkers(run, worker_count) : server.start(run)));
-      subjects.push({ key: server.key, load, pids: roots });
-      await load.start();
-      // The primary is left out, because the set-up with sticky sessions would need a balancer instead.
-      subjects.at(-1).pids = withDescendants(roots).filter((pid) => worker_count === 1 || pid !== roots.at(-1));
+function columnsOf(worker_count) {
+  return withServers(worker_count > 1 ? [...servers, filteringServer] : servers, worker_count, async (started) => {
+    const subjects = started.map(({ key, ports, pids }) => ({ key, pids, load: new Load(ports) }));
+    try {
+      for (const { load } of subjects) await load.start();
+      const { samples, idle_rates } = await measure(subjects, worker_count);
+      const costsOf = (bySubject, i) => bySubject[i]
+        .map(({ cpu_us, seconds, count }) => (cpu_us - seconds * idle_rates[i]) / count);
+      return subjects.map(({ key }, i) => [
+        `${workersTitle(worker_count)}${key === 'gossamer' ? '' : `, ${key}`}`,
+        ...samples.map((bySubject) => pairedCell(costsOf(bySubject, i), costsOf(bySubject, 0))),
+        [i, 0].map((index) => threeDigits(idle_rates[index] / worker_count / 1000)).join(' / '),
+      ]).slice(1);
+    } finally {
+      for (const { load } of subjects) load.stop();
     }
-    const { samples, idle_rates } = await measure(subjects, worker_count);
-    const costsOf = (bySubject, i) => bySubject[i]
-      .map(({ cpu_us, seconds, count }) => (cpu_us - seconds * idle_rates[i]) / count);
-    const cellOf = (ours, plain) =>
-      `${median(pairedRatios(ours, plain)).toFixed(2)} (${whole(median(ours))} / ${whole(median(plain))})`;
-    return subjects.map(({ key }, i) => [
-      `${worker_count} worker${worker_count === 1 ? '' : 's'}${key === 'gossamer' ? '' : `, ${key}`}`,
-      ...samples.map((bySubject) => cellOf(costsOf(bySubject, i), costsOf(bySubject, 0))),
-      [i, 0].map((index) => threeDigits(idle_rates[index] / worker_count / 1000)).join(' / '),
-    ]).slice(1);
-  } finally {
-    for (const { load } of subjects) load.stop();
-    for (const server of started) await server.stop();
-  }
+  });
 }
 
 console.log(required(() => `${os.cpus()[0].model}, ${prepareNodeCluster()}, ${servers.at(-1).prepare()}.\n`));

@@ -4,7 +4,7 @@ import { cannotRun, choose, helpList, interleave, requirePrograms, required, run
 import * as option from '../../lib/options.mjs';
 import { makeCertificate, nodeVersions, prepareAll, prepareNodeCluster, versionOf } from '../servers.mjs';
 import { rowsOf } from './rows.mjs';
-import { serversOf } from './servers.mjs';
+import { packageOption, serversOf } from './servers.mjs';
 import { markdownOf, outcomeText, summaryOf } from './table.mjs';
 import { trial } from './trial.mjs';
 
@@ -15,6 +15,7 @@ const settings = startBenchmark({
   seconds: option.count(2, 'whole seconds of measured load; twice that in connect'),
   'max-clients': option.count(5000, 'of any row', 10),
   ...option.nodeApplication,
+  ...packageOption,
 }, {
   operands: '[ROW...]',
   help: (values) => helpList('Rows', rowsOf(values).map((row) => [row.key, row.label])),

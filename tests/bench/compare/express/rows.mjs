@@ -19,7 +19,7 @@ export function rowsOf({ max_clients, warm_up, seconds }) {
     { ...echo, key: 'echo', label: 'an echo, with 10 in flight', args: ['--in-flight', 10] },
     {
       key: 'connect', label: 'a default client\'s connect, upgrade and leave',
-      scenario: 'churn', clients: few, transport: 'upgrade', warm_up: 4 * warm_up, seconds: 2 * seconds,
+      scenario: 'churn', clients: few, transport: 'upgrade', warm_up: 4 * warm_up, seconds: 2 * seconds, countsPrimary: true,
     },
     {
       ...rooms, key: 'workers', label: 'a delivery in rooms of 10 on three workers; ws has sticky sessions and Redis',

@@ -1,9 +1,15 @@
 // Turns runs into a Markdown table.
 import { median, pairedRatios } from '../../lib/figures.mjs';
-import { markdownTable, medianAndRange, threeDigits, withNotes } from '../../lib/tables.mjs';
+import { markdownTable, medianAndRange, threeDigits, whole, withNotes } from '../../lib/tables.mjs';
 
 export const outcomeText = (run) =>
   run.flaw ?? Object.entries(run.figures).map(([name, value]) => `${name} ${threeDigits(value)}`).join(', ');
+
+/** The median ratio within the repetitions, and the microseconds of both sides. @param {number[]} ours @param {number[]} plain */
+export const pairedCell = (ours, plain) =>
+  `${median(pairedRatios(ours, plain)).toFixed(2)} (${whole(median(ours))} / ${whole(median(plain))})`;
+
+export const workersTitle = (count) => `${count} worker${count === 1 ? '' : 's'}`;
 
 export const failureNotes = (runs) =>
   runs.filter((run) => run.flaw).map((run) => `- ${run.row}, ${run.server ?? run.variant} failed: ${run.flaw.split('\n')[0]}`);

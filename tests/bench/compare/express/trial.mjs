@@ -57,14 +57,16 @@ export async function trial(server, row, { generator, certificate }) {
   const started = [];
   const run = async (command, env) => {
     started.unshift(await launch(command, { ...env, TLS_CERT: row.tls ? certificate : '' }));
+    return started[0];
   };
   const allPids = () => withDescendants(started.map((one) => one.pid));
   try {
-    const ports = await (row.workers ? server.startWorkers(run, row.workers) : server.start(run));
+    const startUnderRun = row.countsPrimary ? server.startUnderRun : undefined;
+    const ports = await (row.workers ? server.startWorkers(run, row.workers) : (startUnderRun ?? server.start)(run));
     const stage = { generator, certificate, ports };
     // Once some clients have connected, all processes exist and have loaded their code.
     await applyLoad({ ...row, scenario: 'idle', clients: 10, args: [], warm_up: 0, seconds: 0.1 }, stage);
-    stage.apps = row.workers ? childrenOf([started[0].pid]) : [started[0].pid];
+    stage.apps = row.workers || startUnderRun ? childrenOf([started[0].pid]) : [started[0].pid];
     stage.pids = allPids();
     assert.ok(childrenOf(stage.apps).length === server.children * stage.apps.length, 'the number of child processes is wrong');
     const found = await (row.scenario === 'idle' ? measureMemory : measureCpu)(row, stage);
