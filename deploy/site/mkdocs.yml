@@ -189,6 +189,7 @@ nav:
           - internals/decisions/layers.md
           - internals/decisions/public-headers.md
           - internals/decisions/ports-without-adapters.md
+          - internals/decisions/node-keeps-the-port.md
           - internals/decisions/one-node-per-actor-system.md
           - internals/decisions/actors-across-nodes.md
           - internals/decisions/limits-of-forwarding.md
