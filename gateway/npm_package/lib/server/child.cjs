@@ -391,7 +391,7 @@ class Child {
 
   /** @param {Connection} conn */
   onUpgrade(conn) {
-    if (!conn.accepted) adopt(conn);
+    if (!conn.hasAccepted) adopt(conn);
     conn.onUpgrade();
   }
 
