@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -20,14 +21,16 @@ namespace gossamer::detail {
 using actor_interface = std::vector<std::uint64_t>;
 
 /// Hashes with FNV-1a, which is the same on all nodes.
+[[nodiscard]] inline std::uint64_t hash_of_signature(const std::string& signature) {
+  std::uint64_t hash = 0xcbf29ce484222325;
+  for (const char letter : signature)
+    hash = (hash ^ static_cast<std::uint8_t>(letter)) * 0x100000001b3;
+  return hash;
+}
+
 [[nodiscard]] inline actor_interface interface_with(const std::set<std::string>& signatures) {
   actor_interface hashes;
-  for (const std::string& signature : signatures) {
-    std::uint64_t hash = 0xcbf29ce484222325;
-    for (const char letter : signature)
-      hash = (hash ^ static_cast<std::uint8_t>(letter)) * 0x100000001b3;
-    hashes.push_back(hash);
-  }
+  for (const std::string& signature : signatures) hashes.push_back(hash_of_signature(signature));
   std::ranges::sort(hashes);
   return hashes;
 }
@@ -63,14 +66,15 @@ class actor_interfaces {
   }
   void forget(const node_id& member) { members_.erase(member); }
 
-  /// Returns true if the actor with this name has all `wanted` signatures.
-  [[nodiscard]] bool includes(const node_id& member, const named_actor& holder,
-                              const actor_interface& wanted) const {
+  /// Returns the interface of the actor with this name, which is empty if none is known. It is
+  /// valid until the next change.
+  [[nodiscard]] std::span<const std::uint64_t> of(const node_id& member,
+                                                  const named_actor& holder) const {
     const auto entries = members_.find(member);
-    if (entries == members_.end()) return false;
+    if (entries == members_.end()) return {};
     const auto position = entries->second.find(holder.name);
-    return position != entries->second.end() && position->second.actor == holder.actor &&
-           std::ranges::includes(position->second.hashes, wanted);
+    if (position == entries->second.end() || position->second.actor != holder.actor) return {};
+    return position->second.hashes;
   }
 
  private:

@@ -112,7 +112,10 @@ class actor_router final : public remote_actors,
   [[nodiscard]] caf::strong_actor_ptr new_proxy(caf::node_id node, caf::actor_id actor,
                                                 const node_id& home);
 
-  [[nodiscard]] std::vector<std::string> missing_of(const std::set<std::string>& wanted,
+  /// The signatures of a typed handle, each with its hash.
+  using hashed_signatures = std::map<std::string, std::uint64_t>;
+  [[nodiscard]] hashed_signatures signatures_of(signature_source wanted) const;
+  [[nodiscard]] std::vector<std::string> missing_of(const hashed_signatures& wanted,
                                                     const std::string& name,
                                                     const caf::actor& actor);
   /// Returns the `interface` frame for a name of this node, or an empty text if its actor is not

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fmt/ranges.h>
 #include <iterator>
+#include <ranges>
 
 namespace gossamer::detail {
 
@@ -12,7 +13,7 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   std::vector<caf::actor> matches;
   std::shared_lock gate_lock(gate_);
   if (ended_) return matches;
-  const auto wanted_signatures = wanted == nullptr ? std::set<std::string>() : wanted(system_);
+  const hashed_signatures wanted_signatures = signatures_of(wanted);
   std::vector<caf::actor> partial_matches;
   bool has_mismatch = false;
   auto holders = names_.find(name);
@@ -40,7 +41,7 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
     service_->log().warn(
         "an actor named '{}' is not found, because it has another type, or the two programs have "
         "not registered its message types under the same names; this one wants {:.500}",
-        name, fmt::to_string(fmt::join(wanted_signatures, ", ")));
+        name, fmt::to_string(fmt::join(std::views::keys(wanted_signatures), ", ")));
   return matches;
 }
 
@@ -48,11 +49,19 @@ std::vector<std::string> actor_router::missing_signatures(const std::string& nam
                                                           const caf::actor& actor,
                                                           signature_source wanted) {
   const std::shared_lock gate_lock(gate_);
-  if (ended_ || wanted == nullptr) return {};
-  return missing_of(wanted(system_), name, actor);
+  if (ended_) return {};
+  return missing_of(signatures_of(wanted), name, actor);
 }
 
-std::vector<std::string> actor_router::missing_of(const std::set<std::string>& wanted,
+actor_router::hashed_signatures actor_router::signatures_of(signature_source wanted) const {
+  hashed_signatures signatures;
+  if (wanted == nullptr) return signatures;
+  for (const std::string& signature : wanted(system_))
+    signatures.emplace(signature, hash_of_signature(signature));
+  return signatures;
+}
+
+std::vector<std::string> actor_router::missing_of(const hashed_signatures& wanted,
                                                   const std::string& name,
                                                   const caf::actor& actor) {
   std::vector<std::string> missing;
@@ -60,13 +69,16 @@ std::vector<std::string> actor_router::missing_of(const std::set<std::string>& w
   const auto* const proxy =
       dynamic_cast<const remote_proxy*>(caf::actor_cast<caf::abstract_actor*>(actor));
   if (proxy == nullptr) {
-    std::ranges::set_difference(wanted, actor->message_types(), std::back_inserter(missing));
+    std::ranges::set_difference(std::views::keys(wanted), actor->message_types(),
+                                std::back_inserter(missing));
     return missing;
   }
+  const named_actor holder{name, actor.id()};
   const std::lock_guard lock(mutex_);
-  std::ranges::copy_if(wanted, std::back_inserter(missing), [&](const std::string& signature) {
-    return !interfaces_.includes(proxy->home(), {name, actor.id()}, interface_with({signature}));
-  });
+  const std::span known_hashes = interfaces_.of(proxy->home(), holder);
+  for (const auto& [signature, hash] : wanted) {
+    if (!std::ranges::binary_search(known_hashes, hash)) missing.push_back(signature);
+  }
   return missing;
 }
 

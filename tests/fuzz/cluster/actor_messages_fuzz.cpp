@@ -11,6 +11,7 @@
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -62,11 +63,11 @@ void check_interface(std::string_view input) {
   const auto actor = frame.varint(~std::uint64_t{0});
   const detail::named_actor holder{std::string(frame.text(detail::actor_names::name_bytes_max)),
                                    actor};
-  const detail::actor_interface first{frame.fixed(8)};
+  const std::uint64_t first = frame.fixed(8);
   if (!frame.failed() && frame.left() % 8 == 0)
-    GOSSAMER_CHECK(interfaces.includes(member, holder, first));
+    GOSSAMER_CHECK(std::ranges::binary_search(interfaces.of(member, holder), first));
   interfaces.renamed(member, {holder.name, actor + 1});
-  GOSSAMER_CHECK(!interfaces.includes(member, holder, {}));
+  GOSSAMER_CHECK(interfaces.of(member, holder).empty());
 }
 
 }  // namespace
