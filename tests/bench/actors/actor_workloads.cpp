@@ -2,6 +2,7 @@
 //
 //     actor_workloads gossamer|caf WORKLOAD [PORT]   prints the costs of one operation, as JSON
 //     actor_workloads gossamer|caf far PORT          is the other node of the workloads with a PORT
+//     actor_workloads gossamer far-entities PORT     is the other node of those with entities
 //     actor_workloads gossamer idle|busy|detached PORT   answers clients' echoes beside such a pool
 #include <caf/all.hpp>
 #include <caf/io/middleman.hpp>
@@ -14,12 +15,15 @@
 #include <functional>
 #include <gossamer/actors.hpp>
 #include <gossamer/cluster.hpp>
+#include <gossamer/entities.hpp>
 #include <gossamer/server.hpp>
+#include <latch>
 #include <map>
 #include <memory>
 #include <string>
 #include <thread>
 #include <unistd.h>
+#include <vector>
 
 namespace {
 
@@ -28,6 +32,30 @@ using self_type = caf::event_based_actor;
 
 constexpr int window = 1000;  // A stream or a parent waits after this many messages or spawns.
 constexpr int pool_size = 8;
+
+struct described_order {
+  int id = 1'234'567;
+  std::string symbol = "ACME";
+  double price = 101.25;
+  int quantity = 300;
+  bool is_buy = true;
+};
+BOOST_DESCRIBE_STRUCT(described_order, (), (id, symbol, price, quantity, is_buy))
+
+struct inspected_order {
+  described_order order;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& visit, inspected_order& message) {
+  auto& [id, symbol, price, quantity, is_buy] = message.order;
+  return visit(id, symbol, price, quantity, is_buy);
+}
+
+struct counter {
+  int sum = 0;
+};
+BOOST_DESCRIBE_STRUCT(counter, (), (sum))
+constexpr gossamer::event<int(int)> add{"add"};
 
 double microseconds_on(clockid_t clock) {
   timespec time{};
@@ -50,7 +78,10 @@ double microseconds_on(clockid_t clock) {
 }
 
 caf::behavior worker() {
-  return {[](int number) { return number; }, [](const std::string&) {},
+  return {[](int number) { return number; },
+          [](const std::string&) {},
+          [](const described_order&) {},
+          [](const inspected_order&) {},
           [](double work_us) {
             const double end = microseconds_on(CLOCK_THREAD_CPUTIME_ID) + work_us;
             while (microseconds_on(CLOCK_THREAD_CPUTIME_ID) < end) {
@@ -85,11 +116,20 @@ caf::behavior requests(self_type* self, const trial& run) {
   }};
 }
 
+std::string text() {
+  return std::string(64, '.');  // NOLINT(modernize-return-braced-init-list)
+}
+template <class Order>
+Order order() {
+  return {};
+}
+
+template <auto Make>
 caf::behavior stream(self_type* self, const trial& run) {
   self->send(self, 0);
   return {[=](int done) {
     if (done == run.count) return run.finish(self);
-    for (int i = 0; i < window; ++i) self->send(run.partner, std::string(64, '.'));
+    for (int i = 0; i < window; ++i) self->send(run.partner, Make());
     self->send(run.partner, done + window);
   }};
 }
@@ -169,11 +209,40 @@ struct workload {
   int count;
 };
 
+/// Measures from its construction on. The CPU time includes that of `far_worker`'s process, if any.
+class stopwatch {
+ public:
+  stopwatch(caf::actor_system& system, caf::actor far_worker)
+      : self_(system), far_worker_(std::move(far_worker)) {}
+
+  [[nodiscard]] double clock_us() const { return microseconds_on(CLOCK_MONOTONIC) - began_us_; }
+  [[noreturn]] void report(double time_us, int count) {
+    end_with(fmt::format(R"({{"clock_us":{},"cpu_us":{}}})", time_us / count,
+                         (read_cpu_us() - cpu_before_us_) / count),
+             0);
+  }
+
+ private:
+  double read_cpu_us() {
+    double total_us = microseconds_on(CLOCK_PROCESS_CPUTIME_ID);
+    if (!far_worker_) return total_us;
+    self_->request(far_worker_, 10s, caf::get_atom::value)
+        .receive([&](double far_us) { total_us += far_us; },
+                 [&](const caf::error& error) { end_with(self_->system().render(error), 1); });
+    return total_us;
+  }
+
+  caf::scoped_actor self_;
+  const caf::actor far_worker_;
+  const double cpu_before_us_ = read_cpu_us();
+  const double began_us_ = microseconds_on(CLOCK_MONOTONIC);
+};
+
 [[noreturn]] void measure(caf::actor_system& system, const std::string& name,
                           const caf::actor& far_worker) {
   const std::map<std::string, workload> workloads{
       {"round-trip", {round_trips, 500'000}},
-      {"stream", {stream, 1'000'000}},
+      {"stream", {stream<text>, 1'000'000}},
       {"ring", {ring, 1'000'000}},
       {"spawn", {spawns, 200'000}},
       {"pool", {pool<caf::no_spawn_options, 250>, 6000}},
@@ -181,38 +250,48 @@ struct workload {
       {"supervised-request", {requests, 200'000}},
       {"supervised-burst", {bursts<empty_job>, 200'000}},
       {"supervised-jobs", {bursts<short_job>, 50'000}},
-      {"supervised-stream", {stream, 1'000'000}},
+      {"supervised-stream", {stream<text>, 1'000'000}},
       {"remote-round-trip", {round_trips, 10'000}},
       {"direct", {requests, 10'000}},
       {"singleton", {requests, 10'000}},
       {"any-of", {requests, 10'000}},
-      {"remote-stream", {stream, 200'000}}};
+      {"described", {stream<order<described_order>>, 200'000}},
+      {"inspected", {stream<order<inspected_order>>, 200'000}},
+      {"remote-stream", {stream<text>, 200'000}}};
   if (!workloads.contains(name)) end_with("there is no workload " + name, 2);
   const auto [first_actor, count] = workloads.at(name);
   caf::scoped_actor self(system);
-  const auto read_cpu_us = [&] {
-    double total_us = microseconds_on(CLOCK_PROCESS_CPUTIME_ID);
-    if (!far_worker) return total_us;
-    self->request(far_worker, 10s, caf::get_atom::value)
-        .receive([&](double far_us) { total_us += far_us; },
-                 [&](const caf::error& error) { end_with(system.render(error), 1); });
-    return total_us;
-  };
   const auto make_worker = [&system] { return system.spawn(worker); };
   caf::actor partner = far_worker;
   if (name.starts_with("supervised-"))
     partner = gossamer::supervise(system, make_worker, {.count = pool_size});
   const trial run{partner ? partner : make_worker(), caf::actor(self), count};
-  const double cpu_before_us = read_cpu_us();
-  const double began_us = microseconds_on(CLOCK_MONOTONIC);
+  stopwatch watch(system, far_worker);
   const caf::actor first = system.spawn(first_actor, run);
   double clock_us = 0;
-  self->receive([&](caf::close_atom) { clock_us = microseconds_on(CLOCK_MONOTONIC) - began_us; },
+  self->receive([&](caf::close_atom) { clock_us = watch.clock_us(); },
                 [&](double longest_us) { clock_us = longest_us; },
                 caf::after(60s) >> [] { end_with("the workload has not ended in 60 s", 1); });
-  end_with(fmt::format(R"({{"clock_us":{},"cpu_us":{}}})", clock_us / count,
-                       (read_cpu_us() - cpu_before_us) / count),
-           0);
+  watch.report(clock_us, count);
+}
+
+/// Makes `count` calls. Each of 64 callers has one call open, and takes 16 keys in turn.
+void call_entities(gossamer::server& io, const gossamer::entity_type<counter>& counters,
+                   int count) {
+  constexpr int caller_count = 64;
+  std::latch running(caller_count);
+  std::vector<gossamer::pending_call> callers(caller_count);
+  for (int caller = 0; caller < caller_count; ++caller) {
+    callers[caller] = io.after(0ms, [&, caller]() -> gossamer::task<> {
+      for (int i = 0; i < count / caller_count; ++i) {
+        const std::string key = "key" + std::to_string(caller + i % 16 * caller_count);
+        const auto sum = co_await counters.call(key, add, 1);
+        if (!sum) end_with(sum.error().message(), 1);
+      }
+      running.count_down();
+    });
+  }
+  running.wait();
 }
 
 [[noreturn]] void run_on_caf(const std::string& name, std::uint16_t port) {
@@ -241,13 +320,54 @@ struct workload {
   serve_for_ever();
 }
 
+/// Returns the options of the far node, of one that joins it, or of a lone one if `port` is 0.
+gossamer::options options_for(const std::string& name, std::uint16_t port) {
+  gossamer::options options;
+  options.actor_system = [](caf::actor_system_config& config) {
+    config.add_message_type<described_order>("described_order");
+    config.add_message_type<inspected_order>("inspected_order");
+  };
+  const std::string far_address = fmt::format("127.0.0.1:{}", port);
+  const bool is_far = name.starts_with("far");
+  if (port != 0 || name.contains("entit"))
+    options.cluster.listen = is_far ? far_address : "127.0.0.1:0";
+  if (port != 0 && !is_far) options.cluster.join = {far_address};
+  return options;
+}
+
+caf::actor await_name(gossamer::server& io, const std::string& name) {
+  for (int attempt = 0; attempt < 1000; ++attempt, std::this_thread::sleep_for(10ms)) {
+    if (caf::actor actor = io.cluster().find(name)) return actor;
+  }
+  end_with("the other node has no actor " + name, 1);
+}
+
+[[noreturn]] void run_entities(const std::string& name, std::uint16_t port) {
+  gossamer::server io(options_for(name, port));
+  const auto single = io.entities<counter>("single", {.copies = 1});
+  const auto copied = io.entities<counter>("copied");
+  for (const auto& counters : {single, copied}) {
+    if (name != "remote-entity")
+      counters.on(add, [](counter& state, int amount) { return state.sum += amount; });
+  }
+  if (!io.cluster().join()) end_with("cannot join", 1);
+  if (name == "far-entities") {
+    io.cluster().register_actor("worker", io.system().spawn(worker));
+    serve_for_ever();
+  }
+  const caf::actor far_worker = port == 0 ? caf::actor() : await_name(io, "worker");
+  const auto& counters = name.ends_with("-copied") ? copied : single;
+  call_entities(io, counters, 4096);  // These calls start the entities.
+  const int count = port == 0 ? 256'000 : 64'000;
+  stopwatch watch(io.system(), far_worker);
+  call_entities(io, counters, count);
+  watch.report(watch.clock_us(), count);
+}
+
 [[noreturn]] void run_on_gossamer(const std::string& name, std::uint16_t port) {
   if (name == "idle" || name == "busy" || name == "detached") serve_echoes(name, port);
-  gossamer::options options;
-  const std::string far_address = fmt::format("127.0.0.1:{}", port);
-  if (port != 0) options.cluster.listen = name == "far" ? far_address : "127.0.0.1:0";
-  if (port != 0 && name != "far") options.cluster.join = {far_address};
-  gossamer::server io(options);
+  if (name.contains("entit")) run_entities(name, port);
+  gossamer::server io(options_for(name, port));
   if (port == 0) measure(io.system(), name, {});
   if (!io.cluster().join()) end_with("cannot join", 1);
   if (name == "far") {
@@ -258,13 +378,10 @@ struct workload {
         "pool", gossamer::supervise(io.system(), make_worker, {.count = pool_size}));
     serve_for_ever();
   }
-  for (int attempt = 0; attempt < 1000; ++attempt, std::this_thread::sleep_for(10ms)) {
-    const caf::actor far_worker = io.cluster().find("worker");
-    if (!far_worker || !io.cluster().find("one")) continue;
-    if (name == "singleton") measure(io.system(), name, io.cluster().singleton("one"));
-    measure(io.system(), name, name == "any-of" ? io.cluster().any_of("pool") : far_worker);
-  }
-  end_with("the other node has no worker", 1);
+  const caf::actor far_worker = await_name(io, "worker");
+  await_name(io, "one");
+  if (name == "singleton") measure(io.system(), name, io.cluster().singleton("one"));
+  measure(io.system(), name, name == "any-of" ? io.cluster().any_of("pool") : far_worker);
 }
 
 }  // namespace
