@@ -7,6 +7,7 @@
 #include "actors/socketio/image.hpp"
 #include "actors/table/callback_scope.hpp"
 #include "runtime/base/field_codec.hpp"
+#include "runtime/lanes/wake_batch.hpp"
 
 #include <fmt/format.h>
 #include <future>
@@ -126,9 +127,9 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
       type_(checked_type(std::move(type))),
       run_blocking_(std::move(run_blocking)),
       is_stepped_(lanes.options().drive == lane_drive::stepped),
-      is_host_(nodes == nullptr),
       core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout},
-            /*is_durable=*/type_.has_store() || type_.limits.copies > 1) {
+            /*is_durable=*/type_.has_store() || type_.limits.copies > 1),
+      is_host_(nodes == nullptr) {
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
   if (nodes != nullptr && type_.limits.copies > 1 && !type_.has_store())
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
@@ -140,12 +141,41 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
 }
 
 template <class Step>
-void entity_driver::post_to_service(Step step) {
-  (void)service_lane().post([this, self = shared_from_this(), step = std::move(step)]() mutable {
-    notice_pause();
-    step(service_lane().now());
+post_result entity_driver::post_to_service(Step step, std::size_t cost_bytes, post_kind kind) {
+  ++queued_step_count_;
+  const post_result posted = service_lane().post(
+      [this, self = shared_from_this(), step = std::move(step)]() mutable {
+        notice_pause();
+        const std::lock_guard lock(core_mutex_);
+        --queued_step_count_;
+        step(service_lane().now());
+        request_turn();
+      },
+      cost_bytes, kind);
+  if (posted != post_result::accepted) --queued_step_count_;
+  return posted;
+}
+
+// A lane never sleeps for the lock. Whatever needs the node, such as a stop or the end of a pause,
+// goes through the service lane.
+template <class Test, class Step>
+bool entity_driver::takes_shortcut(const Test& stays_here, const Step& step) {
+  constexpr int attempts_max = 1000;
+  if (lane::current_group() == nullptr) return false;
+  const wake_batch after_unlock(*lane::current_group());
+  const time_point now = service_lane().read_clock();
+  std::unique_lock lock(core_mutex_, std::defer_lock);
+  for (int attempt = 0; queued_step_count_ != 0 || !lock.try_lock(); ++attempt) {
+    if (queued_step_count_ != 0 || attempt == attempts_max) return false;
+  }
+  if (is_leaving_ || is_closed_ || is_cleared_ || may_have_paused(now) || !stays_here())
+    return false;
+  step(now);
+  if (core_.wake() < turn_at_) {
+    turn_at_ = core_.wake();
     request_turn();
-  });
+  }
+  return true;
 }
 
 void entity_driver::start() {
@@ -166,10 +196,12 @@ void entity_driver::on_begin_leave() {
   is_leaving_ = true;
   if (keeps_copies()) copies_->on_begin_leave();
   set_leaving();
+  const std::lock_guard lock(core_mutex_);
   core_.leave(service_lane().now());
 }
 
 bool entity_driver::has_left() const {
+  const std::lock_guard lock(core_mutex_);
   return (core_.has_left() || (is_time_frozen && has_coroutines)) &&
          (!keeps_copies() || copies_->has_left());
 }
@@ -262,23 +294,29 @@ error_code entity_driver::call(entities::entity_call outgoing, reply_handler don
   // may call a type that has left.
   if (outgoing.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
   lane* const calling_lane = acting_lane();
+  caller origin{calling_lane == nullptr ? lanes_.front() : calling_lane->shared_from_this(),
+                std::move(done)};
   const std::size_t cost = post_cost + outgoing.key.size() + outgoing.request.size();
-  const auto posted = service_lane().post(
-      [this, self = shared_from_this(), incoming = std::move(outgoing),
-       origin = caller{calling_lane == nullptr ? lanes_.front() : calling_lane->shared_from_this(),
-                       std::move(done)}]() mutable {
-        notice_pause();
-        const cluster::roster& members = core_.owners().roster();
-        if (type_.limits.needs_quorum && members.has_joined && !members.has_quorum)
-          return answer(std::move(origin), call_status::unavailable, {});
-        callers_.emplace(++last_call_, std::move(origin));
-        core_.call(last_call_, std::move(incoming.key), std::move(incoming.request),
-                   service_lane().now(), std::move(incoming.callers));
-        request_turn();
+  if (takes_shortcut(
+          [&] { return core_.stays_here(outgoing); },
+          [&](time_point now) { begin_call(std::move(outgoing), std::move(origin), now); }))
+    return {};
+  const post_result posted = post_to_service(
+      [this, outgoing = std::move(outgoing), origin = std::move(origin)](time_point now) mutable {
+        begin_call(std::move(outgoing), std::move(origin), now);
       },
       cost, post_kind::data);
   if (posted == post_result::accepted) return {};
   return posted == post_result::full ? errc::lane_full : errc::server_stopped;
+}
+
+void entity_driver::begin_call(entities::entity_call outgoing, caller origin, time_point now) {
+  const cluster::roster& members = core_.owners().roster();
+  if (type_.limits.needs_quorum && members.has_joined && !members.has_quorum)
+    return answer(std::move(origin), call_status::unavailable, {});
+  callers_.emplace(++last_call_, std::move(origin));
+  core_.call(last_call_, std::move(outgoing.key), std::move(outgoing.request), now,
+             std::move(outgoing.callers));
 }
 
 void entity_driver::on_finished(std::uint64_t number, call_status status, bytes values) {
@@ -298,12 +336,15 @@ void entity_driver::answer(caller origin, call_status status, bytes values) {
 // -- the service lane -----------------------------------------------------------------------------
 
 time_point entity_driver::turn(time_point now) {
+  const std::lock_guard lock(core_mutex_);
   if (now >= core_.wake()) core_.tick(now);
   if (now >= find_due_at_) find_due_keys();
   answer_leave_notices();
   if (closes_when_left_ && core_.owners().has_left()) is_closed_ = true;
   if (when_settled_ && !core_.owners().is_moving()) std::exchange(when_settled_, nullptr)();
-  return std::min(core_.wake(), find_due_at_);
+  // The turn for a call that has ended stays, so that the next shortcuts need not ask for one.
+  turn_at_ = std::min({turn_at_ > now ? turn_at_ : time_point::max(), core_.wake(), find_due_at_});
+  return turn_at_;
 }
 
 void entity_driver::on_pause() {
@@ -349,6 +390,7 @@ cluster::roster entity_driver::adapted(cluster::roster members) const {
 }
 
 void entity_driver::on_roster(const cluster::roster& members) {
+  const std::lock_guard lock(core_mutex_);
   // The entities of a node that has had no lease may have gone on elsewhere, as after a pause.
   if (!has_lease_ && entities != 0) on_pause();
   has_lease_ = members.votes.may_keep();
@@ -360,16 +402,19 @@ void entity_driver::on_roster(const cluster::roster& members) {
 
 void entity_driver::on_message(const node_id& sender, bytes message) {
   auto decoded = entities::decode_entity_message(message.view());
+  const std::lock_guard lock(core_mutex_);
   if (decoded) core_.receive(sender, std::move(*decoded), service_lane().now());
   request_turn();
 }
 
 void entity_driver::on_lost(const node_id& peer_id) {
+  const std::lock_guard lock(core_mutex_);
   core_.lost(peer_id, service_lane().now());
   request_turn();
 }
 
 void entity_driver::send(const node_id& target, const entities::entity_message& message) {
+  service_lane().check();  // No shortcut may reach another node.
   const auto* const notice = std::get_if<entities::leave_notice>(&message);
   if (notice != nullptr && notice->is_answer && has_copies()) {
     leaving_peers_.insert(target);
@@ -457,14 +502,18 @@ error_code entity_driver::use_store(entity_access request) {
 
 void entity_driver::on_executed(const entities::call_ticket& ticket, call_status status,
                                 bytes values) {
-  // A table does not know why its shard is blocked.
+  --open_calls;
+  if (takes_shortcut(
+          [&] { return core_.stays_here(ticket, status); },
+          [&](time_point now) { core_.on_executed(ticket, status, std::move(values), now); }))
+    return;
   post_to_service([this, ticket, status, values = std::move(values)](time_point now) mutable {
+    // A table does not know why its shard is blocked.
     if (status == call_status::owner_absent) {
       const quorum::verdict& votes = core_.owners().roster().votes;
       const bool is_by_votes = !votes.may_take() || votes.may_return;
       status = is_by_votes ? entities::refusal_by(votes) : call_status::unavailable;
     }
-    --open_calls;
     core_.on_executed(ticket, status, std::move(values), now);
   });
 }

@@ -4,6 +4,10 @@
 //
 //     caller's lane ──> service lane ══> the owner's service lane ──> the shard's entity_table
 //
+// A call that stays on this node takes a *shortcut*, and so does its answer: the lane runs the step
+// of `sharding` itself, under a lock. So it wakes no third thread. No shortcut is taken while any
+// step waits for the service lane, so that all steps keep their order.
+//
 // A node of a cluster *hosts* the type from the application's first handler on. Until then it only
 // calls the type.
 //
@@ -21,6 +25,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <shared_mutex>
 #include <string>
@@ -77,9 +82,15 @@ class entity_driver final : public node::service_driver,
     std::shared_ptr<lane> home;
     reply_handler done;
   };
-  /// Calls `step(now)` on the service lane.
+  /// Calls `step(now)` on the service lane, under the core's lock.
   template <class Step>
-  void post_to_service(Step step);
+  post_result post_to_service(Step step, std::size_t cost_bytes = 64,
+                              post_kind kind = post_kind::control);
+  /// Calls `step(now)` at once, under the core's lock, if a shortcut may be taken and
+  /// `stays_here()` is true. Otherwise it returns false.
+  template <class Test, class Step>
+  [[nodiscard]] bool takes_shortcut(const Test& stays_here, const Step& step);
+  void begin_call(entities::entity_call outgoing, caller origin, time_point now);
   /// Calls `step(table)` on the lane that has the shard's entities.
   template <class Step>
   void post_to_table(shards::shard_index shard, std::size_t cost_bytes, Step step) {
@@ -152,13 +163,19 @@ class entity_driver final : public node::service_driver,
   mutable std::shared_mutex mutex_;
   std::map<std::string, std::shared_ptr<const entity_handler>, std::less<>> handlers_;
 
+  std::atomic<std::size_t> queued_step_count_{0};  // The steps that wait for the service lane.
+  /// It guards the next four members. Only the service lane changes `core_.owners()`, and so may
+  /// read that without the lock.
+  mutable std::recursive_mutex core_mutex_;
+  entities::sharding core_;
+  std::unordered_map<std::uint64_t, caller> callers_;
+  std::uint64_t last_call_ = 0;
+  time_point turn_at_ = time_point::max();  // The service lane calls `turn` by this time.
+
   // After `start`, only the service lane uses the members below.
   bool is_host_;
   bool has_peers_ = false;
   time_point find_due_at_ = time_point::max();
-  entities::sharding core_;
-  std::unordered_map<std::uint64_t, caller> callers_;
-  std::uint64_t last_call_ = 0;
   std::size_t import_count_ = 0;  // The arrived parts whose entities have not begun their copies.
   std::set<node_id> leaving_peers_;  // Their leave notices wait for an answer.
   bool closes_when_left_ = false;

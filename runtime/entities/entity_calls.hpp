@@ -78,6 +78,11 @@ class entity_calls {
     return calls_.empty() ? time_point::max() : calls_.begin()->second.until;
   }
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
+  /// True if calls for the shard of this open call wait to be sent.
+  [[nodiscard]] bool has_waiting_beside(std::uint64_t number) const {
+    const auto entry = calls_.find(number);
+    return entry != calls_.end() && !routes_[entry->second.shard].waiting.empty();
+  }
   /// True if a call waits to be sent. O(shards).
   [[nodiscard]] bool has_waiting() const {
     return std::ranges::any_of(routes_, [](const route& entry) { return !entry.waiting.empty(); });

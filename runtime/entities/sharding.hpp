@@ -65,6 +65,16 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   void call(std::uint64_t number, std::string key, bytes request, time_point now,
             std::vector<std::string> callers = {});
   void on_executed(const call_ticket& ticket, call_status status, bytes answer, time_point now);
+  /// These two functions return true if `call` and `on_executed`, with these arguments, would use
+  /// no other functions of the driver than `execute` and `on_finished`.
+  [[nodiscard]] bool stays_here(const entity_call& call) const {
+    const shard_index shard = shard_of(call.key);
+    return call.callers.empty() && owners_.term_of(shard) != 0 && owners_.owner_of(shard) == self_;
+  }
+  [[nodiscard]] bool stays_here(const call_ticket& ticket, call_status status) const {
+    return status == call_status::done && ticket.caller == self_ &&
+           !calls_.has_waiting_beside(ticket.number);
+  }
   // See shard_ownership.
   void on_stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
   void renew(shard_index shard, std::uint64_t term, time_point now);

@@ -120,6 +120,37 @@ TEST_F(Sharding, AnnouncesAShardThatItHasServedAloneOnlyAfterTheMerge) {
   EXPECT_EQ(all_of_kind<shards_served>(sent).at(0).shards.size(), 1U);
 }
 
+TEST_F(Sharding, KnowsWhichCallsAndAnswersStayHere) {
+  const entity_call own{1, 0, key_of(here)};
+  EXPECT_FALSE(core.stays_here(own));
+  serve_here();
+  serve_there(7);
+  sent.clear();
+  EXPECT_FALSE(core.stays_here(entity_call{1, 0, key_of(there)}));
+  EXPECT_FALSE(core.stays_here(entity_call{1, 0, own.key, {}, {"another entity"}}));
+
+  ASSERT_TRUE(core.stays_here(own));
+  core.call(own.number, own.key, {}, t0);
+  be_called(2);
+  EXPECT_FALSE(core.stays_here(running.at(1), call_status::done));
+  EXPECT_FALSE(core.stays_here(running.at(0), call_status::wrong_term));
+  ASSERT_TRUE(core.stays_here(running.at(0), call_status::done));
+  core.on_executed(running.at(0), call_status::done, {}, t0);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::done}}));
+  EXPECT_TRUE(sent.empty());
+}
+
+TEST_F(Sharding, KnowsThatAnAnswerMayReleaseCallsForAnotherNode) {
+  serve_here();
+  const std::string key = key_of(here);
+  core.call(1, key, {}, t0);
+  core.leave(t0);
+  core.call(2, key, {}, t0);
+
+  EXPECT_FALSE(core.stays_here(running.at(0), call_status::done));
+}
+
 TEST_F(Sharding, ClaimsAgainWhatAnotherNodeServesToo) {
   serve_here();
   sent.clear();

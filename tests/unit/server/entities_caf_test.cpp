@@ -63,6 +63,15 @@ T awaited(task<T> work) {
   return begun(std::move(work)).get();
 }
 
+/// Returns the result of `action`, which runs on a lane. Only a lane's calls take shortcuts.
+template <class Action>
+auto on_a_lane(server& io, const Action& action) {
+  const auto outcome = std::make_shared<std::promise<decltype(action())>>();
+  auto future = outcome->get_future();
+  const pending_call call = io.after(0ms, [&action, outcome] { outcome->set_value(action()); });
+  return future.get();
+}
+
 /// A store with fences, whose writes can fail or wait.
 struct fenced_store {
   struct row {
@@ -321,6 +330,20 @@ TEST_F(EntitiesAlone, BoundTheirOpenCalls) {
   EXPECT_TRUE(open.get());
 }
 
+TEST_F(EntitiesAlone, EndTheCallOfALaneAtItsTimeout) {
+  auto settings = store.hooks();
+  settings.timeout = 200ms;
+  const auto tallies = tallies_of(io, settings);
+  EXPECT_TRUE(eventually([&] { return awaited(tallies.call("a", list_items)).has_value(); }));
+  store.holds = true;
+  // The first call may still find a turn of the service lane that an earlier call has asked for.
+  for (const char* const key : {"a", "b"}) {
+    auto answer = on_a_lane(io, [&] { return begun(tallies.call(key, add_item, 1)); });
+    EXPECT_EQ(answer.get().error(), errc::outcome_unknown);
+  }
+  store.holds = false;
+}
+
 TEST_F(EntitiesAlone, AreActorsThatAnExitMessageStops) {
   const auto tallies = tallies_of(io);
   caf::actor found;
@@ -330,7 +353,7 @@ TEST_F(EntitiesAlone, AreActorsThatAnExitMessageStops) {
   EXPECT_TRUE(eventually([&] { return tallies.count() == 0; }));
 }
 
-TEST(EntitiesOfNodes, KeepTheOrderOfCallsWhileTheyMove) {
+void check_order_during_moves(bool is_from_lane) {
   constexpr int keys = 40;
   server a(node_options("a"));
   const auto tallies = tallies_of(a, {.timeout = 120s, .calls_max = 1'000'000});
@@ -338,12 +361,16 @@ TEST(EntitiesOfNodes, KeepTheOrderOfCallsWhileTheyMove) {
   std::atomic<bool> is_done{false};
   int sent = 0;
   std::jthread caller([&] {
-    while (!is_done) {
+    const auto begin_calls = [&] {
       std::vector<std::future<result<std::size_t>>> open;
       open.reserve(std::size_t{5} * keys);
       for (int i = 0; i < 5 * keys; ++i) {
         open.push_back(begun(tallies.call(std::to_string(i % keys), add_item, sent + i / keys)));
       }
+      return open;
+    };
+    while (!is_done) {
+      auto open = is_from_lane ? on_a_lane(a, begin_calls) : begin_calls();
       sent += 5;
       for (auto& one : open) EXPECT_TRUE(one.get());
     }
@@ -361,6 +388,14 @@ TEST(EntitiesOfNodes, KeepTheOrderOfCallsWhileTheyMove) {
   for (int i = 0; i < keys; ++i) {
     EXPECT_EQ(awaited(tallies.call(std::to_string(i), list_items)).value(), all);
   }
+}
+
+TEST(EntitiesOfNodes, KeepTheOrderOfCallsWhileTheyMove) {
+  check_order_during_moves(/*is_from_lane=*/false);
+}
+
+TEST(EntitiesOfNodes, KeepTheOrderOfTheCallsOfALaneWhileTheyMove) {
+  check_order_during_moves(/*is_from_lane=*/true);
 }
 
 TEST(EntitiesOfNodes, KeepAStateThatALaterProgramCannotRead) {
