@@ -8,6 +8,7 @@
 #include "runtime/lanes/lane_caf.hpp"
 #include "runtime/lanes/lane_core.hpp"
 #include "runtime/lanes/scheduler_caf.hpp"
+#include "runtime/lanes/wake_batch.hpp"
 
 #include <caf/logger.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -122,8 +123,9 @@ void lane_unit::push_from_elsewhere(caf::resumable* job) {
   if (steal_timer* const timer = scheduler_.steals();
       timer != nullptr && is_in_slice_ && !timer->is_set())
     timer->set();
+  const lane_group* const group = &scheduler_.lanes();
   if (!jobs_.push(job, target->read_clock())) return discard(job);
-  target->core().wake();
+  if (target->core().box.interrupt() && !wake_batch::takes(*target, group)) target->core().poke();
 }
 
 bool lane_unit::pending() const {
