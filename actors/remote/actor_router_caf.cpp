@@ -527,7 +527,8 @@ void actor_router::send(remote_proxy& target, caf::mailbox_element_ptr message) 
   if (id.is_downstream_message()) note_message_to_sink(target, content);
   const auto kind = message->stages.empty() ? actor_frame::envelope : actor_frame::staged_envelope;
   std::vector<char> frame{static_cast<char>(kind)};
-  auto error = encode_envelope(system_, target.id(), target.node(), *message, frame);
+  std::string sizes;
+  auto error = encode_envelope(system_, target.id(), target.node(), *message, frame, sizes);
   if (!error && frame.size() > envelope_bytes_max) {
     error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
   }
@@ -550,7 +551,7 @@ void actor_router::send(remote_proxy& target, caf::mailbox_element_ptr message) 
       known_actors_.add_request(
           {message->sender, id, target.home(), clock::now(), target.is_target()});
   }
-  outgoing.frame = bytes(frame.data(), frame.size());
+  outgoing.frame = measured_frame(sizes, frame);
   // `push` does not move from an envelope that it refuses.
   if (push(std::move(outgoing), id.is_response() ? port.get() : nullptr)) return;
   error = error_with(errc::link_full, "to another node");
@@ -585,15 +586,17 @@ void actor_router::send_to_room(const room_address& room, const caf::strong_acto
   for (const std::string& name : {room.scope, room.nsp, room.name}) wire::put_text(head, name);
   std::vector<char> frame(head.begin(), head.end());
   const auto message = caf::make_mailbox_element(sender, caf::make_message_id(), {}, content);
-  auto error = encode_envelope(system_, 0, {}, *message, frame);
+  std::string sizes;
+  auto error = encode_envelope(system_, 0, {}, *message, frame, sizes);
   if (!error && frame.size() > envelope_bytes_max)
     error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
   if (!error) append_addresses({}, sender, frame);
-  if (!error && !node_.pressure->admit(frame.size(), priority::data))
-    error = error_with(errc::link_full, "to another node");
-  if (is_local(sender)) known_actors_.add(sender);
   outgoing_frame outgoing{.urgency = priority::data};
-  if (!error) outgoing.frame = bytes(frame.data(), outgoing.admitted_bytes = frame.size());
+  if (!error) outgoing.frame = measured_frame(sizes, frame);
+  if (!error && !node_.pressure->admit(outgoing.frame.size(), priority::data))
+    error = error_with(errc::link_full, "to another node");
+  if (!error) outgoing.admitted_bytes = outgoing.frame.size();
+  if (is_local(sender)) known_actors_.add(sender);
   const bool is_queued =
       port->call_when_joined([self = shared_from_this(), port = port.get(), room, outgoing, error] {
         self->send_room_frame(*port, room, outgoing, error);

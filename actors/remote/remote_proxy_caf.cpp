@@ -15,6 +15,7 @@
 #include <caf/system_messages.hpp>
 #include <caf/upstream_msg.hpp>
 
+#include <algorithm>
 #include <exception>
 #include <functional>
 #include <mutex>
@@ -189,7 +190,8 @@ arrived_envelope::arrived_envelope(caf::strong_actor_ptr origin, caf::message_id
 
 caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
                            const caf::node_id& receiver_system, const caf::mailbox_element& message,
-                           std::vector<char>& output) {
+                           std::vector<char>& output, std::string& sizes) {
+  constexpr std::size_t usual_bytes = 256;
   if (const auto type = unknown_type_in(system, message.content()); !type.empty()) {
     return error_with(errc::unknown_message_type, type);
   }
@@ -207,6 +209,7 @@ caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
   wire::put_u8(head, static_cast<std::uint8_t>(kind));
   if (origin != nullptr && kind != sender_kind::actor_of_another_node)
     wire::put_varint(head, origin->id());
+  output.reserve(output.size() + usual_bytes);
   output.insert(output.end(), head.begin(), head.end());
   return guarded([&]() -> caf::error {
     caf::scoped_execution_unit unit(&system);
@@ -218,12 +221,15 @@ caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
     if (auto stages = message.stages; !stages.empty()) {
       if (auto error = sink(stages)) return error;
     }
-    std::string sizes;
-    if (auto error = write_content(sink, message.content(), sizes)) return error;
-    head = static_cast<char>(actor_frame::measured);
-    wire::put_text(head, sizes);
-    output.insert(output.begin(), head.begin(), head.end());
-    return {};
+    return write_content(sink, message.content(), sizes);
+  });
+}
+
+bytes measured_frame(std::string_view sizes, const std::vector<char>& frame) {
+  std::string head{static_cast<char>(actor_frame::measured)};
+  wire::put_text(head, sizes);
+  return bytes::filled(head.size() + frame.size(), [&](char* output) {
+    std::ranges::copy(frame, std::ranges::copy(head, output).out);
   });
 }
 

@@ -136,13 +136,15 @@ class arrived_envelope final : public caf::mailbox_element {
 };
 
 /// Appends `message` to the frame in `output`, as an envelope for this actor of `receiver_system`,
-/// and makes that a `measured` frame. Only a `staged_envelope` carries the message's stages.
+/// and the sizes of its values to `sizes`. Only a `staged_envelope` carries the message's stages.
 /// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or the errors of the
 /// message's own `inspect`.
 [[nodiscard]] caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
                                          const caf::node_id& receiver_system,
                                          const caf::mailbox_element& message,
-                                         std::vector<char>& output);
+                                         std::vector<char>& output, std::string& sizes);
+/// Returns the `measured` frame that carries `frame`.
+[[nodiscard]] bytes measured_frame(std::string_view sizes, const std::vector<char>& frame);
 
 /// An envelope as it has arrived.
 struct encoded_envelope {

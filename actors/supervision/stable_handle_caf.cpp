@@ -83,7 +83,8 @@ void stable_handle::send_to(const target& receiver, caf::mailbox_element_ptr mes
 // A message that cannot be encoded is refused when it is sent to another node.
 std::size_t stable_handle::size_of(const caf::mailbox_element& message) {
   std::vector<char> envelope;
-  (void)encode_envelope(home_system(), id(), {}, message, envelope);
+  std::string sizes;
+  (void)encode_envelope(home_system(), id(), {}, message, envelope, sizes);
   return std::min(envelope.size(), remote_actors::envelope_bytes_max);
 }
 
