@@ -81,6 +81,7 @@ actor_router::actor_router(caf::actor_system& system, lane_group& lanes)
     : system_(system),
       lanes_(lanes),
       virtual_time_(lanes.options().time),
+      is_driven_(lanes.driven() || virtual_time_ != nullptr),
       service_(lanes.service().shared_from_this()),
       view_(wall_microseconds()),
       view_now_(view_.now()),
@@ -704,10 +705,19 @@ void actor_router::drain_outbox() {
     outbox_.take(sending_);
     next_ = 0;
   }
+  const std::uint64_t sent_before = sent_count_;
   const std::size_t end = std::min(sending_.size(), next_ + frames_per_turn);
   for (; next_ < end; ++next_) send_frame(std::exchange(sending_[next_], {}));
-  if (!outbox_.runs_again(next_ < sending_.size())) return;
-  (void)service_->post([self = shared_from_this()] { self->drain_outbox(); });
+  const auto drain_again = [self = shared_from_this()] { self->drain_outbox(); };
+  const bool has_rest = next_ < sending_.size();
+  const time_point now = service_->read_clock();
+  if (!has_rest && !is_driven_ && bursts_.pauses(now, sent_count_, received_count_))
+    return service_->call_at(now + burst_rule::pause, drain_again);
+  if (outbox_.runs_again(has_rest)) {
+    (void)service_->post(drain_again);
+  } else if (sent_count_ != sent_before) {
+    await_answer(remote_answer_, received_count_);
+  }
 }
 
 void actor_router::flush_outbox() {
@@ -839,16 +849,21 @@ void actor_router::on_envelope(const node_id& sender, const encoded_envelope& in
                         std::move(incoming.sender), incoming.id, std::move(incoming.stages),
                         std::move(incoming.content), size, unread)),
                     nullptr);
-  if (!lanes_.driven() && answer_wait_.begins(service_->read_clock(), sent_count_)) await_answer();
+  await_answer(local_answer_, sent_count_);
+}
+
+void actor_router::await_answer(answer_wait& wait, const std::atomic<std::uint64_t>& answer_count) {
+  if (!is_driven_ && wait.begins(service_->read_clock(), answer_count))
+    stay_awake(wait, answer_count);
 }
 
 // A lane with a delivery does not sleep, and does its other work meanwhile. The actor's lane may be
 // waiting for this core.
-void actor_router::await_answer() {
-  (void)service_->post([self = shared_from_this()] {
-    if (!self->answer_wait_.continues(self->service_->read_clock(), self->sent_count_)) return;
-    std::this_thread::yield();
-    self->await_answer();
+void actor_router::stay_awake(answer_wait& wait, const std::atomic<std::uint64_t>& answer_count) {
+  (void)service_->post([self = shared_from_this(), &wait, &answer_count] {
+    if (!wait.continues(self->service_->read_clock(), answer_count)) return;
+    if (self->outbox_.is_idle()) std::this_thread::yield();
+    self->stay_awake(wait, answer_count);
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "actors/remote/actor_interfaces.hpp"
 #include "actors/remote/answer_wait.hpp"
+#include "actors/remote/burst_rule.hpp"
 #include "actors/remote/known_actors_caf.hpp"
 #include "actors/remote/lost_sockets_caf.hpp"
 #include "actors/remote/named_actors_caf.hpp"
@@ -166,7 +167,9 @@ class actor_router final : public remote_actors,
   void on_link(const node_id& sender, actor_frame kind, wire::reader frame);
   void on_names(const node_id& sender, wire::reader frame);
   void on_envelope(const node_id& sender, const encoded_envelope& input);
-  void await_answer();
+  /// Keeps the service lane awake until `answer_count` rises, if `wait` begins.
+  void await_answer(answer_wait& wait, const std::atomic<std::uint64_t>& answer_count);
+  void stay_awake(answer_wait& wait, const std::atomic<std::uint64_t>& answer_count);
   void on_room_envelope(const node_id& sender, wire::reader frame, std::string_view sizes);
   /// Works like `decode_envelope`, but no handle of an actor arrives empty.
   [[nodiscard]] caf::error decode(const node_id& sender, const encoded_envelope& input,
@@ -182,6 +185,8 @@ class actor_router final : public remote_actors,
   caf::actor_system& system_;
   lane_group& lanes_;                                       // It may be used only while `is_open_`.
   const std::shared_ptr<const manual_clock> virtual_time_;  // Null unless a test controls the time.
+  const bool
+      is_driven_;  // True if a test controls the lanes or the time, so that no wait would end.
   const std::shared_ptr<lane> service_;
   log_limiter log_limiter_;
   std::atomic<std::uint64_t> sent_count_{0};
@@ -206,7 +211,9 @@ class actor_router final : public remote_actors,
   std::vector<std::weak_ptr<room_actors>> rooms_;
 
   // Only the service lane uses the members below.
-  answer_wait answer_wait_;
+  answer_wait local_answer_;
+  answer_wait remote_answer_;
+  burst_rule bursts_;
   std::vector<caf::node_id> unknown_nodes_;  // Nodes that are no members, but have ended proxies.
   directory::view_number view_;
   std::atomic<std::uint64_t> view_now_;

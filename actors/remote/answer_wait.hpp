@@ -1,6 +1,7 @@
-// Decides whether the service lane stays awake after it has given an actor a message from another
-// node. Most actors answer sooner than a thread goes to sleep and wakes again. After each wait in
-// vain, twice as many messages get none, so one-way traffic pays almost nothing.
+// Decides whether the service lane stays awake for an answer: that of an actor here to a message
+// from another node, or that of another node. Most answers come sooner than a thread goes to sleep
+// and wakes again. After each wait in vain, twice as many messages get none, so one-way traffic and
+// slow networks pay almost nothing.
 //
 // Pure.
 #pragma once
@@ -16,21 +17,24 @@ namespace gossamer::detail {
 
 class answer_wait {
  public:
-  static constexpr duration time_max = std::chrono::microseconds(60);
+  static constexpr duration time_max = std::chrono::microseconds(150);
   static constexpr unsigned skipped_max = 255;
 
-  /// Returns true if a wait begins with this message. `sent_count` counts the node's envelopes.
-  [[nodiscard]] bool begins(time_point now, std::uint64_t sent_count) {
+  /// Returns true if a wait begins with this message. `answer_count` counts the node's envelopes in
+  /// the other direction.
+  [[nodiscard]] bool begins(time_point now, std::uint64_t answer_count) {
     if (end_ || ++skipped_count_ <= skips_wanted_) return false;
     end_ = now + time_max;
-    sent_before_ = sent_count;
+    answers_before_ = answer_count;
     return true;
   }
-  /// Returns false once an envelope was sent, or the time is over. A wait must have begun.
-  [[nodiscard]] bool continues(time_point now, std::uint64_t sent_count) {
-    const bool is_answered = sent_count != sent_before_;
-    if (!is_answered && now < end_) return true;
-    skips_wanted_ = is_answered ? 0 : std::min(2 * skips_wanted_ + 1, skipped_max);
+  /// Returns false once an answer has come, or the time is over. A wait must have begun.
+  [[nodiscard]] bool continues(time_point now, std::uint64_t answer_count) {
+    const bool is_in_time = now < end_;
+    if (is_in_time && answer_count == answers_before_) return true;
+    // A late answer is no success. On a busy host, a lane that yields its core gets it back later
+    // than one that sleeps.
+    skips_wanted_ = is_in_time ? 0 : std::min(2 * skips_wanted_ + 1, skipped_max);
     skipped_count_ = 0;
     end_.reset();
     return false;
@@ -38,7 +42,7 @@ class answer_wait {
 
  private:
   std::optional<time_point> end_;
-  std::uint64_t sent_before_ = 0;
+  std::uint64_t answers_before_ = 0;
   unsigned skips_wanted_ = 0;
   unsigned skipped_count_ = 0;
 };
