@@ -1,7 +1,11 @@
 // The names of rooms and namespaces, and the copies of values.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { nameOfNamespace, nameOfRoom, pack, packArguments, roomOfName, unpack, unpackArguments } from '../lib/base/values.cjs';
+import v8 from 'node:v8';
+import { packPlain } from '../lib/base/plain_values.cjs';
+import {
+  Copier, nameOfNamespace, nameOfRoom, pack, packArguments, roomOfName, unpack, unpackArguments,
+} from '../lib/base/values.cjs';
 import { bytes, flag, number, property, size, some, text } from './property.mjs';
 
 const overLink = (name) => Buffer.from(name).toString();
@@ -60,4 +64,43 @@ it('pack keeps cycles, calls toJSON, drops functions and cuts deep values', () =
   assert.equal(copy.self, copy);
   const deep = Array.from({ length: 50_000 }).reduce((inner) => [inner], 'bottom');
   assert.deepEqual(unpack(pack(['top', deep])).flat(Infinity), ['top', undefined]);
+});
+
+function plainValue(random, depth, earlier = []) {
+  const items = () => some(random, 4, () => plainValue(random, depth - 1, earlier));
+  const keyOf = () => random.pick(['a', '0', '4294967295', '__proto__', 'toJSON', oddText(random), text(random)]);
+  const leaves = [number, text, oddText, flag, () => null, () => undefined, () => Symbol('a'), () => () => {},
+    () => `${'ä'.repeat(random.between(40, 200))}${oddText(random)}`, () => new Date(size(random)), () => earlier.at(-1),
+    () => random.pick([-0, -1, 0.5, NaN, -Infinity, 2 ** 30, 2 ** 31 - 1, 2 ** 31, -(2 ** 31), -(2 ** 31) - 1])];
+  const containers = [items, () => Object.fromEntries(items().map((item) => [keyOf(), item]).filter(([key, item]) =>
+    key !== 'toJSON' || typeof item !== 'function'))];
+  earlier.push(random.pick(depth > 0 ? containers : leaves)(random));
+  return earlier.at(-1);
+}
+
+// Release 0.8 packs the copy, and unpacks by `v8.deserialize`.
+property('V8 reads a plain value as it reads its own serialisation of the copy', (random) => {
+  const value = plainValue(random, random.between(0, 3));
+  assert.deepEqual(v8.deserialize(packPlain(value)), v8.deserialize(v8.serialize(new Copier(Infinity).copy(value))));
+});
+
+it('a plain value keeps its shared objects and cycles', () => {
+  const [date, list] = [new Date(), []];
+  list.push(date, { list }, date, Object.create(null));
+  const copy = v8.deserialize(packPlain([list, list[3]]));
+  assert.ok(copy[0][0] === copy[0][2] && copy[0][1].list === copy[0] && copy[1] === copy[0][3]);
+});
+
+it('values around the size limit of plain values survive', () => {
+  for (let length = (1 << 20) - 40; length <= 1 << 20; length++) {
+    const value = ['x'.repeat(length), 0.5, '€', { a: 1 }];
+    assert.deepEqual(unpack(pack(value)), value);
+  }
+});
+
+it('a packed value is not changed by a later one, by one that its getter packs, or by one that throws', () => {
+  const first = pack({ before: 1, get inner() { return unpack(pack(['inner'])); }, after: 2 });
+  assert.throws(() => pack({ get broken() { throw new RangeError('broken'); } }), RangeError);
+  assert.deepEqual(unpack(packPlain('later')), 'later');
+  assert.deepEqual(unpack(first), { before: 1, inner: ['inner'], after: 2 });
 });

@@ -7,12 +7,12 @@ const { Stream } = require('node:stream');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { types } = require('node:util');
 const v8 = require('node:v8');
+const { packPlain } = require('./plain_values.cjs');
 const { warnOnce } = require('./warnings.cjs');
 
 const roomLengthMax = 8192;
 const usualDepthMax = 512;
 const valueBytes = 8; // Each value counts this many bytes, besides its text or binary data.
-const needsEscape = /^\0|\p{Surrogate}/u;
 
 /** @type {WeakMap<object, string>} */
 const objectNames = new WeakMap();
@@ -28,7 +28,7 @@ const digestOf = (text) => createHash('sha256').update(text, 'utf16le').digest('
 function nameOfRoom(room) {
   if (typeof room === 'string') {
     if (room.length > roomLengthMax) return `\0hash ${digestOf(room)}`;
-    return needsEscape.test(room) ? `\0${JSON.stringify(room)}` : room;
+    return room[0] === '\0' || !room.isWellFormed() ? `\0${JSON.stringify(room)}` : room;
   }
   if (Object(room) !== room) return `\0${String(room)}${typeof room === 'bigint' ? 'n' : ''}`;
   return objectNames.getOrInsertComputed(room, () => `\0object ${randomUUID()}`);
@@ -139,8 +139,11 @@ class Copier {
   }
 }
 
-/** @type {(value: unknown, bytesMax?: number, depthMax?: number) => Buffer} */
-const pack = (value, bytesMax = Infinity, depthMax) => v8.serialize(new Copier(bytesMax, depthMax).copy(value));
+/** @type {(value: unknown, bytesMax?: number) => Buffer} */
+function pack(value, bytesMax = Infinity) {
+  return (bytesMax === Infinity && packPlain(value)) || v8.serialize(new Copier(bytesMax).copy(value));
+}
+
 /** @type {(bytes: Buffer) => any} */
 const unpack = (bytes) => v8.deserialize(bytes);
 
@@ -149,6 +152,8 @@ const unpack = (bytes) => v8.deserialize(bytes);
  * @param {unknown[]} args
  */
 function packArguments(args) {
+  const packed = args.length <= 1 && packPlain(args[0]);
+  if (packed) return Buffer.concat([packed, Uint8Array.of(args.length)]);
   const serializer = new v8.DefaultSerializer();
   const copier = new Copier(Infinity);
   serializer.writeHeader();
