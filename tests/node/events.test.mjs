@@ -1,6 +1,7 @@
 // Events run in one process as they do on ws: their turns, their async context, backpressure, filters, rooms and closing.
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { hash, randomBytes } from 'node:crypto';
 import http from 'node:http';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -28,6 +29,20 @@ async function mapInTurn(items, action) {
 
 /** Connects one client after the other, so the server has them in this order. */
 const connectEach = (connect, optionsList) => mapInTurn(optionsList, (options) => connect(options));
+
+it('large binary data stays intact while more of it comes and goes', async (t) => {
+  const { io, connect } = await serve(t);
+  const keptUploads = [];
+  io.on('connection', (socket) => socket.on('upload', (data) => keptUploads.push(data)));
+  const socket = await connect(websocket);
+  const uploads = [900_000, 64_000, 5, 300_000, 65_536, 900_000, 140_000, 700_000].map((size) => randomBytes(size));
+  for (const data of uploads) socket.emit('upload', data);
+  await until(() => keptUploads.length === uploads.length, 'the uploads');
+  for (const data of keptUploads) socketOf(io, socket).emit('download', data);
+  const downloads = (await heardBy(socket)).map(([, data]) => data);
+  const digestsOf = (list) => list.map((data) => hash('sha256', data));
+  for (const list of [keptUploads, downloads]) assert.deepEqual(digestsOf(list), digestsOf(uploads));
+});
 
 describe('one client\'s ticks and microtasks finish before the next client\'s event', () => {
   const fourWebSockets = Array(4).fill(websocket);

@@ -1,7 +1,7 @@
 // The format of the link's batches and fields.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { BatchSplitter, Reader, Writer, lengthBytes } from '../lib/child/fields.cjs';
+import { BatchSplitter, ByteQueue, Reader, Writer, lengthBytes } from '../lib/child/fields.cjs';
 import { bytes, flag, number, property, size, some, text } from './property.mjs';
 
 const plainField = (make, writes, reads = writes) =>
@@ -41,6 +41,21 @@ property('fields survive any split of their batches', (random) => {
     assert.equal(reader.offset, reader.end);
   });
   assert.deepEqual(found, written);
+});
+
+property('a queue keeps copies of its bytes in order, also when it reuses its memory', (random) => {
+  const queue = new ByteQueue();
+  let expected = Buffer.alloc(0);
+  for (let step = 0; step < 30; step++) {
+    const added = bytes(random);
+    expected = Buffer.concat([expected, added]);
+    queue.add(added);
+    added.fill(0xff);
+    const droppedBytes = random.pick([0, expected.length, random.between(0, expected.length)]);
+    queue.drop(droppedBytes);
+    expected = expected.subarray(droppedBytes);
+    assert.deepEqual(queue.bytes, expected);
+  }
 });
 
 property('a truncated field throws, although the buffer goes on', (random) => {

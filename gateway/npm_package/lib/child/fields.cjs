@@ -9,6 +9,7 @@ const lengthBytes = 4;
 const pieceFlag = 2 ** 31;
 const textFrame = 0x34;
 const binaryFrame = 0x62;
+const noBytes = Buffer.alloc(0);
 
 /**
  * @param {unknown} data what a parser has made
@@ -23,9 +24,63 @@ function asFrame(data) {
 /** @type {(frames: unknown) => unknown[]} */
 const asList = (frames) => (Array.isArray(frames) ? frames : [frames]);
 
+/**
+ * Keeps one buffer for reuse until the next full garbage collection. A new buffer for each large message would cause many of
+ * those collections.
+ */
+class SpareBuffer {
+  /** @type {WeakRef<Buffer> | undefined} */
+  #reference;
+
+  /** @type {(size: number) => Buffer} returns at least `size` bytes, which may be those of the last result */
+  get(size) {
+    let buffer = this.#reference?.deref();
+    if (!buffer || buffer.length < size) this.#reference = new WeakRef(buffer = Buffer.allocUnsafeSlow(size + (size >>> 1)));
+    return buffer;
+  }
+}
+
+/** Copies of bytes that wait, in one piece of memory. */
+class ByteQueue {
+  #spare = new SpareBuffer();
+  /** @type {Buffer} */
+  #buffer = noBytes;
+  #start = 0;
+  size = 0;
+
+  /** All bytes, which are valid until the next `add`. */
+  get bytes() {
+    return this.#buffer.subarray(this.#start, this.#start + this.size);
+  }
+
+  /** @param {Buffer} bytes */
+  add(bytes) {
+    if (this.#start + this.size + bytes.length > this.#buffer.length) {
+      // Half of the buffer stays free, so that the bytes seldom move.
+      const buffer = this.#spare.get(2 * this.size + bytes.length);
+      buffer.set(this.bytes);
+      this.#buffer = buffer;
+      this.#start = 0;
+    }
+    this.#buffer.set(bytes, this.#start + this.size);
+    this.size += bytes.length;
+  }
+
+  /** @param {number} size the number of bytes to remove from the front */
+  drop(size) {
+    this.#start += size;
+    this.size -= size;
+    if (this.size > 0) return;
+    this.#buffer = noBytes;
+    this.#start = 0;
+  }
+}
+
 /** Writes the fields of messages into batches, each of which begins with its length. */
 class Writer {
   #usualBuffer;
+  #spare = new SpareBuffer();
+  /** @type {Buffer} */
   #buffer;
   #offset = lengthBytes;
 
@@ -53,7 +108,7 @@ class Writer {
   /** @param {number} size */
   #reserve(size) {
     if (this.#offset + size <= this.#buffer.length) return;
-    const largerBuffer = Buffer.allocUnsafe(2 * this.#offset + size);
+    const largerBuffer = this.#spare.get(this.#offset + size);
     this.#buffer.copy(largerBuffer, 0, 0, this.#offset);
     this.#buffer = largerBuffer;
   }
@@ -202,37 +257,40 @@ class Reader {
   }
 }
 
+/** @type {(bytes: Buffer, start: number) => number} includes the length, and is only that if the length is cut off */
+const sizeOfBatch = (bytes, start) => lengthBytes + (start + lengthBytes > bytes.length ? 0 : bytes.readUInt32BE(start));
+
 /** Finds the batches in the bytes of the link. */
 class BatchSplitter {
-  /** @type {Buffer[]} */
-  #parts = [];
-  #missingBytes = 0;
+  #rest = new ByteQueue();
 
   /**
    * @param {Buffer} chunk is not used after the call
    * @param {(batch: Reader) => void} visit
    */
   add(chunk, visit) {
-    if (chunk.length < this.#missingBytes) {
-      this.#missingBytes -= chunk.length;
-      this.#parts.push(Buffer.from(chunk));
-      return;
-    }
-    const bytes = this.#missingBytes === 0 ? chunk : Buffer.concat([...this.#parts.splice(0), chunk]);
-    this.#missingBytes = 0;
-    for (let offset = 0, end; offset < bytes.length; offset = end) {
-      end = offset + lengthBytes + (offset + lengthBytes > bytes.length ? 0 : bytes.readUInt32BE(offset));
-      if (end <= bytes.length) {
-        visit(new Reader(bytes, offset + lengthBytes, end));
+    const rest = this.#rest;
+    let offset = 0;
+    while (offset < chunk.length) {
+      const end = offset + sizeOfBatch(chunk, offset);
+      if (rest.size === 0 && end <= chunk.length) {
+        visit(new Reader(chunk, offset + lengthBytes, end));
+        offset = end;
       } else {
-        this.#missingBytes = end - bytes.length;
-        this.#parts.push(Buffer.from(bytes.subarray(offset)));
+        const missingPart = chunk.subarray(offset, offset + sizeOfBatch(rest.bytes, 0) - rest.size);
+        offset += missingPart.length;
+        rest.add(missingPart);
+        const { bytes } = rest;
+        if (bytes.length < sizeOfBatch(bytes, 0)) continue;
+        rest.drop(bytes.length);
+        visit(new Reader(bytes, lengthBytes, bytes.length));
       }
     }
   }
 }
 
 exports.BatchSplitter = BatchSplitter;
+exports.ByteQueue = ByteQueue;
 exports.Reader = Reader;
 exports.Writer = Writer;
 exports.asFrame = asFrame;

@@ -13,7 +13,7 @@ const { readSync, writeSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { performance } = require('node:perf_hooks');
 const { clearInterval, setImmediate, setInterval, setTimeout } = require('node:timers');
-const { BatchSplitter, Writer } = require('./fields.cjs');
+const { BatchSplitter, ByteQueue, Writer } = require('./fields.cjs');
 const { queryKinds } = require('./messages.cjs');
 const { findProgram } = require('./program.cjs');
 const { ToChild } = require('./to_child.cjs');
@@ -49,9 +49,7 @@ function abortSiblingLinks() {
 class Link {
   toChild = new ToChild((kind) => this.#begin(kind));
   #writer = new Writer(2 * batchBytes);
-  /** @type {Buffer[]} */
-  #unsent = [];
-  #unsentBytes = 0;
+  #unsent = new ByteQueue();
   /** @type {{ isLifted: boolean, batches: Buffer[] }[]} each barrier with the batches between it and the next one */
   #barriers = [];
   #barredBytes = 0;
@@ -64,7 +62,7 @@ class Link {
   hasHadBacklog = false;
   #socket;
   #fd;
-  #buffer = Buffer.allocUnsafe(batchBytes);
+  #buffer = Buffer.allocUnsafe(4 * batchBytes);
   #batches = new BatchSplitter();
   #listener;
   #willFlush = false;
@@ -171,7 +169,7 @@ class Link {
         this.#receive(size, false);
       } catch (failure) {
         if (/** @type {NodeJS.ErrnoException} */ (failure).code !== 'EAGAIN') return;
-        this.#block(this.#unsentBytes > 0 ? socketEvents.either : socketEvents.readable, deadline - performance.now());
+        this.#block(this.#unsent.size > 0 ? socketEvents.either : socketEvents.readable, deadline - performance.now());
       }
     }
   }
@@ -238,7 +236,7 @@ class Link {
 
   /** True if `flushNow` would end the batch, and no earlier batch waits in this process. */
   get isPrompt() {
-    return this.#holdCount === 0 && !this.#holdsTick && this.#unsentBytes + this.#barriers.length === 0 && !this.#isEnding;
+    return this.#holdCount === 0 && !this.#holdsTick && this.#unsent.size + this.#barriers.length === 0 && !this.#isEnding;
   }
 
   /** Lets the child know of the messages so far before this call returns. Call this after a change of rooms. */
@@ -246,11 +244,11 @@ class Link {
     this.#owesPiece = this.#holdCount + this.#changeDepth > 0;
     if (this.#owesPiece) return;
     this.#endPiece();
-    if (this.#unsentBytes === 0 || this.#hasStuckBacklog) return;
-    for (const deadline = performance.now() + backlogWaitMs; this.#unsentBytes > 0 && performance.now() < deadline;) {
+    if (this.#unsent.size === 0 || this.#hasStuckBacklog) return;
+    for (const deadline = performance.now() + backlogWaitMs; this.#unsent.size > 0 && performance.now() < deadline;) {
       if (!this.#writeUnsent()) this.#block(socketEvents.writable, Math.max(0, deadline - performance.now()));
     }
-    this.#hasStuckBacklog = this.#unsentBytes > 0;
+    this.#hasStuckBacklog = this.#unsent.size > 0;
   }
 
   /** @param {() => void} change makes several changes of rooms, which are announced once */
@@ -381,10 +379,10 @@ class Link {
   flush() {
     if (this.#barriers.length > 0) this.#passBarriers(this.#barredBytes > blockBytes);
     this.#endBatch();
-    if (this.#unsentBytes === 0) return;
-    if (this.#unsentBytes > blockBytes) this.drain(blockBytes / 2);
+    if (this.#unsent.size === 0) return;
+    if (this.#unsent.size > blockBytes) this.drain(blockBytes / 2);
     this.#writeUnsent();
-    if (this.#willRetry || this.#unsentBytes === 0) return;
+    if (this.#willRetry || this.#unsent.size === 0) return;
     // Node reports `drain` only for bytes in its own queue, which a process that blocks or exits could not write.
     this.#willRetry = true;
     setTimeout(() => {
@@ -402,10 +400,9 @@ class Link {
 
   /** @param {Buffer} batch */
   #send(batch) {
-    const writtenBytes = this.#unsentBytes === 0 ? this.#write(batch) : 0;
+    const writtenBytes = this.#unsent.size === 0 ? this.#write(batch) : 0;
     if (writtenBytes === batch.length) return;
-    this.#unsent.push(Buffer.from(batch.subarray(writtenBytes)));
-    this.#unsentBytes += batch.length - writtenBytes;
+    this.#unsent.add(batch.subarray(writtenBytes));
     if (this.hasHadBacklog) return;
     this.hasHadBacklog = true;
     this.#listener.firstBacklog?.();
@@ -426,19 +423,14 @@ class Link {
 
   /** @returns {boolean} true if the child has taken some bytes */
   #writeUnsent() {
-    const bytesBefore = this.#unsentBytes;
-    for (let first; (first = this.#unsent[0]); this.#unsent.shift()) {
-      const writtenBytes = this.#write(first);
-      this.#unsentBytes -= writtenBytes;
-      this.#unsent[0] = first.subarray(writtenBytes);
-      if (writtenBytes < first.length) break;
-    }
-    if (this.#unsentBytes < bytesBefore) this.#silentSeconds = 0;
-    if (this.#unsentBytes > pauseBytes) this.#socket.pause();
+    const bytesBefore = this.#unsent.size;
+    if (bytesBefore > 0) this.#unsent.drop(this.#write(this.#unsent.bytes));
+    if (this.#unsent.size < bytesBefore) this.#silentSeconds = 0;
+    if (this.#unsent.size > pauseBytes) this.#socket.pause();
     else this.#socket.resume();
-    if (this.#unsentBytes === 0) this.#hasStuckBacklog = false;
-    if (this.#unsentBytes === 0 && this.#isEnding) this.#socket.end();
-    return this.#unsentBytes < bytesBefore;
+    if (this.#unsent.size === 0) this.#hasStuckBacklog = false;
+    if (this.#unsent.size === 0 && this.#isEnding) this.#socket.end();
+    return this.#unsent.size < bytesBefore;
   }
 
   /**
@@ -448,7 +440,7 @@ class Link {
   drain(restBytes = 0) {
     this.#endBatch();
     this.#listener.beforeBlocking();
-    for (let silentMs = 0; this.#unsentBytes > restBytes;) {
+    for (let silentMs = 0; this.#unsent.size > restBytes;) {
       if (this.#writeUnsent()) silentMs = 0;
       else if (silentMs < 1000 * silentSecondsMax) silentMs += this.#block(socketEvents.writable, 1000);
       else this.#giveUp();
