@@ -33,3 +33,16 @@ for (const [name, ownChanges, prepare, expected] of [
 ]) {
   it(name, () => assert.deepEqual(effectsOf(ownChanges, prepare), expected));
 }
+
+it('a command yields to exactly the later changes, however many are listed, indexed or forgotten', () => {
+  const changeCount = 70_000;
+  for (const [forgottenCount, seenCount] of [[0, 0], [10, 60_000], [65_537, 65_540], [69_999, 69_999], [0, changeCount]]) {
+    const followedRooms = [];
+    const commands = new Commands(new Map([[1, { socket: {}, follow: (_, room) => followedRooms.push(room) }]]));
+    for (let count = 1; count <= changeCount; count++) commands.noteOwnChange(1, String(count));
+    commands.forgetUpTo(forgottenCount);
+    const rooms = [String(seenCount), String(seenCount + 1)];
+    commands.prepare(seenCount, [], rooms.map((room) => ({ socket: 1, kind: commandKinds.join, room })))();
+    assert.deepEqual(followedRooms, seenCount < changeCount ? rooms.slice(0, 1) : rooms);
+  }
+});

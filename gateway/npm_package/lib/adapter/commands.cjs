@@ -3,7 +3,8 @@
 // The child has already applied the commands, and the application may have changed the same room meanwhile. The order in the
 // child counts. So both sides count the application's changes, and a change that the command has not seen yet wins.
 //
-// Limits: a change is remembered until the child's next `alive`.
+// Limits: a change is remembered until the child's next `alive`, or until a round trip has confirmed it. Changes are only listed
+// until a command needs them, or until there are `listedMax`, because an index costs more than the change itself.
 'use strict';
 const { guard } = require('../base/faults.cjs');
 const { commandKinds } = require('../child/messages.cjs');
@@ -11,11 +12,16 @@ const { nameOfRoom, roomOfName } = require('../base/values.cjs');
 
 /** @typedef {{ socket: number, kind: number, room: string }} Change */
 
+const changesPerConfirmation = 1 << 12;
+const listedMax = 1 << 16;
+
 class Commands {
   /** While a command waits or runs, the child's rooms are ahead of those of the application. */
   unappliedCount = 0;
   #mirrors;
-  #changeCount = 0;
+  changeCount = 0;
+  /** @type {(number | string)[]} the socket and the room of each change that is newer than `#ownChanges` */
+  #listedChanges = [];
   /** @type {Map<string, number>} the count of the latest change of each socket and room, oldest first */
   #ownChanges = new Map();
 
@@ -24,15 +30,33 @@ class Commands {
     this.#mirrors = mirrors;
   }
 
-  /** @type {(socket: number, room: string) => void} */
+  /** @type {(socket: number, room: string) => boolean} returns true if it is time to confirm the changes */
   noteOwnChange(socket, room) {
-    const key = `${socket} ${room}`;
-    this.#ownChanges.delete(key);
-    this.#ownChanges.set(key, ++this.#changeCount);
+    this.changeCount++;
+    if (this.#listedChanges.push(socket, room) > 2 * listedMax) this.#indexChanges();
+    return this.changeCount % changesPerConfirmation === 0;
   }
 
-  /** @param {number} changeCount */
+  #indexChanges() {
+    const changes = this.#listedChanges;
+    for (let i = 0; i < changes.length; i += 2) {
+      const key = `${changes[i]} ${changes[i + 1]}`;
+      this.#ownChanges.delete(key);
+      this.#ownChanges.set(key, this.changeCount + 1 - (changes.length - i) / 2);
+    }
+    changes.length = 0;
+  }
+
+  /** @type {(socket: number, room: string, changeCount: number) => boolean} */
+  #hasChangedSince(socket, room, changeCount) {
+    if (changeCount >= this.changeCount) return false;
+    this.#indexChanges();
+    return (this.#ownChanges.get(`${socket} ${room}`) ?? 0) > changeCount;
+  }
+
+  /** @param {number} changeCount no later command has a lower count */
   forgetUpTo(changeCount) {
+    this.#listedChanges.splice(0, this.#listedChanges.length - 2 * (this.changeCount - changeCount));
     for (const [key, count] of this.#ownChanges) {
       if (count > changeCount) return;
       this.#ownChanges.delete(key);
@@ -86,9 +110,10 @@ class Commands {
 
   /** @type {(changeCount: number, changes: Change[]) => void} */
   #apply(changeCount, changes) {
+    this.forgetUpTo(changeCount);
     for (const { socket, kind, room } of changes) {
       const mirror = this.#mirrors.get(socket);
-      const isOverridden = (this.#ownChanges.get(`${socket} ${room}`) ?? 0) > changeCount;
+      const isOverridden = this.#hasChangedSince(socket, room, changeCount);
       try {
         if (kind >= commandKinds.disconnect) mirror?.socket.disconnect(kind === commandKinds.disconnectAndClose);
         else if (mirror && !isOverridden) guard(mirror.socket.conn, () => mirror.follow(kind === commandKinds.join, room));

@@ -187,9 +187,9 @@ class Mirror {
       this.#knownChange = undefined;
       return;
     }
-    const { commands, hasOtherSenders } = this.#conn.child;
-    if (hasOtherSenders) commands.noteOwnChange(this.number, name);
+    const { child } = this.#conn;
     this.#toChild.changeRoom(this.number, joins, name, Number(monotonicNs() / 1_000_000n));
+    if (child.hasOtherSenders && child.commands.noteOwnChange(this.number, name)) child.confirmChanges();
     this.#announce();
   }
 

@@ -247,6 +247,12 @@ class Child {
     else this.link.flushNow();
   }
 
+  /** Forgets the changes of rooms so far, once no command that precedes them can come. */
+  confirmChanges() {
+    const { changeCount } = this.commands;
+    this.afterRoundTrip(() => this.commands.forgetUpTo(changeCount));
+  }
+
   /** True if events and commands can reach the sockets without this process. */
   get hasOtherSenders() {
     return this.hasCluster || this.hasRedis;
