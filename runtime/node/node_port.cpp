@@ -254,6 +254,7 @@ bool node_port::is_idle() const {
 
 void node_port::follow_node() {
   const bool is_alone = node_->state().is_alone();
+  if (auto* const copy = alone_copy_.load(); copy != nullptr && *copy != is_alone) *copy = is_alone;
   if (alone_ != is_alone) alone_ = is_alone;  // All lanes read the flag, so it is seldom written.
   if (!awaits_join() || node_->state().is_joining()) return;
   (void)service_->post([self = shared_from_this()] { self->execute_deferred(); });

@@ -135,6 +135,8 @@ class node_port final : public cluster::adapter,
   void seek(std::string_view nsp, std::string_view room, std::uint64_t number) override;
   [[nodiscard]] bool is_alone() const noexcept override { return alone_; }
   void set_alone(bool alone) noexcept { alone_ = alone; }
+  /// Keeps `copy` equal to `is_alone` from the node's next turn on. It must outlive the node.
+  void copy_alone_to(std::atomic<bool>& copy) noexcept { alone_copy_ = &copy; }
   [[nodiscard]] bool publishes_alone() noexcept override;
   /// Returns the last time for which `publishes_alone` was true while the node ran.
   [[nodiscard]] time_point published_alone_at() const { return published_alone_at_; }
@@ -225,6 +227,7 @@ class node_port final : public cluster::adapter,
   remote_counts counts_;
 
   std::atomic<bool> alone_{true};
+  std::atomic<std::atomic<bool>*> alone_copy_{nullptr};
   std::atomic<time_point> published_alone_at_{time_point::min()};
   const std::shared_ptr<node_signals> signals_;
   handoff_queue<port_command> queue_;

@@ -57,7 +57,7 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       parts_(parts),
       retired_(::eventfd(0, EFD_CLOEXEC)),
       confirmations_(::fcntl(upgrades_fd, F_DUPFD_CLOEXEC, 0)),
-      link_(home_, link_fd, *this),
+      link_(home_, link_fd, *arguments.board, *this),
       requests_(link_, inside.connections->part_of(home_)),
       descriptors_(home_, arguments.folder),
       pipes_(home_, link_),
@@ -73,6 +73,8 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
     affinity_.emplace(io, inside, arguments, link_, sockets_.sessions(), descriptors_);
   if (affinity_) sockets_.serve_moves();
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
+  if (const auto port = std::dynamic_pointer_cast<node::node_port>(membership_.adapter()))
+    port->copy_alone_to(arguments.board->is_alone);
   membership_.set_serves_worker(serves_);
   if (!serves_) cluster_.end_all();
   if (serves_) core_.writer = this;
@@ -129,6 +131,12 @@ void app_driver::on_message(from_app::message& message) {
       [this]<class Kind>(Kind& content) {
         if constexpr (std::same_as<Kind, from_app::query>) {
           answer(content);
+        } else if constexpr (std::same_as<Kind, from_app::change_room>) {
+          last_change_ = content;
+          last_change_.room = last_room_ = content.room;
+          change_room(content.socket);
+        } else if constexpr (std::same_as<Kind, from_app::repeat_change>) {
+          change_room(content.socket);
         } else if constexpr (std::same_as<Kind, from_app::alive>) {
           link_.confirm_input();
           if (affinity_) affinity_->confirm_input();
@@ -150,7 +158,6 @@ void app_driver::on_message(from_app::message& message) {
             if (affinity_ && affinity_->names_lost_key(content.selection.rooms))
               content.selection.is_local = true;
           }
-          if constexpr (std::same_as<Kind, from_app::change_room>) check_join(content);
           if constexpr (std::same_as<Kind, from_app::command>) {
             if (affinity_ && affinity_->names_lost_key(content.rooms))
               content.selection.is_local = true;
@@ -166,10 +173,13 @@ void app_driver::on_event(const std::vector<std::string>& rooms) {
   if (link_.is_backed_up()) overtaken_.add(rooms, home_.now());
 }
 
-void app_driver::check_join(const from_app::change_room& message) {
-  if (message.joins &&
-      overtaken_.has_missed(message.room, time_point(milliseconds(message.made_at_ms))))
+// Makes the last change of rooms for this socket.
+void app_driver::change_room(std::uint64_t socket) {
+  last_change_.socket = socket;
+  if (last_change_.joins &&
+      overtaken_.has_missed(last_room_, time_point(milliseconds(last_change_.made_at_ms))))
     core_.on_gap({gap_cause::blocked_lane, {}, /*affects_clients=*/true}, 1);
+  sockets_.execute(last_change_);
 }
 
 void app_driver::check_paths() {

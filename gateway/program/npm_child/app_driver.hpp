@@ -23,9 +23,11 @@
 
 namespace gossamer::npm_child {
 
-/// The descriptors that the child inherits: the link, and the socket on which WebSockets arrive.
+/// The descriptors that the child inherits: the link, the socket on which WebSockets arrive, and
+/// the memory of the board.
 inline constexpr int link_fd = 3;
 inline constexpr int upgrades_fd = 4;
+inline constexpr int board_fd = 5;
 
 class app_driver final : private app_link::receiver, private detail::room_writer, private timer {
  public:
@@ -66,7 +68,7 @@ class app_driver final : private app_link::receiver, private detail::room_writer
   void take_credentials(const from_app::credentials& message) const;
   void stop_serving();
   void count_stall();
-  void check_join(const from_app::change_room& message);
+  void change_room(std::uint64_t socket);
   void check_paths();
 
   server& io_;
@@ -97,6 +99,8 @@ class app_driver final : private app_link::receiver, private detail::room_writer
   redis_messages redis_;
   operator_events operator_events_;
   std::optional<app_affinity> affinity_;
+  from_app::change_room last_change_;
+  std::string last_room_;  // `last_change_` refers to it.
   overtaken_joins overtaken_;
   foreign_hosts foreign_hosts_;
   time_point checks_paths_at_{};

@@ -58,9 +58,10 @@ std::size_t app_link::unread_bytes() const {
   return ::ioctl(fd_, FIONREAD, &size_bytes) == 0 ? static_cast<std::size_t>(size_bytes) : 0;
 }
 
-// The flag is set before each read, so bytes that are no longer in the socket show in the flag.
+// The flag is set before each read, so bytes that are no longer on the board or in the socket show
+// in the flag.
 bool app_link::is_ahead() const {
-  return has_unexecuted_ || unread_bytes() != 0 || has_unexecuted_;
+  return has_unexecuted_ || board_.has_post() || unread_bytes() != 0 || has_unexecuted_;
 }
 
 // After a pause, the application needs a moment to pass on what it could not write.
@@ -68,10 +69,17 @@ bool app_link::is_backed_up() const {
   return home_.now() - seconds(1) < paused_at_;
 }
 
-void app_link::catch_up() {
+// The board comes first, because all parts before its post are then in the socket.
+void app_link::read_announced() {
+  const link_board::post post = board_.read();
   const std::uint64_t end_bytes = received_bytes_ + unread_bytes();
   while (is_reading_ && received_bytes_ < end_bytes) read_some();
   update_interest();
+  if (is_reading_ && post.follows(reader_.part_count())) reader_.add_ahead(post.messages);
+}
+
+void app_link::catch_up() {
+  read_announced();
   if (!is_reading_ || !reader_.has_pieces()) return;
   home_.hold_deliveries(true);
   home_.arm(piece_timer_, piece_wait_max);
@@ -83,6 +91,9 @@ void app_link::stop_awaiting_batch() {
 }
 
 void app_link::piece_timer::on_timer(time_point now) {
+  const std::uint64_t batch_count = link.reader_.batch_count();
+  link.read_announced();
+  if (!link.is_reading_ || link.reader_.batch_count() != batch_count) return;  // The wait is over.
   link.reader_.release_pieces();
   link.on_timer(now);
   link.stop_awaiting_batch();
@@ -109,7 +120,10 @@ void app_link::read_and_execute() {
     if (size > 0) {
       received_bytes_ += static_cast<std::size_t>(size);
       reader_.add({buffer.data(), static_cast<std::size_t>(size)});
+      board_.retire(reader_.part_count());
     } else {
+      if (const auto post = board_.read(); post.follows(reader_.part_count()))
+        reader_.add_ahead(post.messages);
       reader_.release_pieces();
     }
     is_reading_ = execute_messages();

@@ -1,9 +1,10 @@
 // The child's end of the link. It reads the application's messages, writes the child's messages
 // once in each turn, and slows clients while the application is behind.
 //
-// The application sends each change of rooms at once, as a piece of its batch (link_codec.hpp). A
-// message of another node that arrives meanwhile waits for the whole batch, so that it sees neither
-// the rooms from before the change nor half of a handler's work.
+// The application announces each change of rooms at once, on the board (link_board.hpp) or as a
+// piece of its batch (link_codec.hpp). A message of another node that arrives meanwhile waits for
+// the whole batch, so that it sees neither the rooms from before the change nor half of a handler's
+// work.
 //
 // Runs on: the child's only lane, except where marked.
 // Limits: while the application reads too slowly, clients that send much are paused. Once
@@ -11,6 +12,7 @@
 // check `is_blocked` or `is_full`.
 #pragma once
 
+#include "gateway/program/npm_child/link_board.hpp"
 #include "gateway/program/npm_child/link_codec.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/source_pause.hpp"
@@ -50,7 +52,8 @@ class app_link final : private pollable, private flushable, private timer {
   };
 
   /// `fd` is a connected stream socket that stays open.
-  app_link(lane& home, int fd, receiver& owner) : home_(home), fd_(fd), receiver_(owner) {}
+  app_link(lane& home, int fd, link_board& board, receiver& owner)
+      : home_(home), fd_(fd), board_(board), receiver_(owner) {}
   app_link(const app_link&) = delete;
   app_link& operator=(const app_link&) = delete;
   ~app_link() override;
@@ -91,6 +94,8 @@ class app_link final : private pollable, private flushable, private timer {
   void on_failed() noexcept override { receiver_.on_end(/*is_malformed=*/true); }
   void flush() override;
   void on_timer(time_point now) override;
+  /// Reads all that the application has announced so far, unless the link is not being read.
+  void read_announced();
   void read_some();
   void read_and_execute();
   void stop_awaiting_batch();
@@ -102,6 +107,7 @@ class app_link final : private pollable, private flushable, private timer {
 
   lane& home_;
   const int fd_;
+  link_board& board_;
   receiver& receiver_;
   batch_reader reader_;
   batch_writer writer_;

@@ -15,6 +15,7 @@
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace gossamer::npm_child {
 namespace {
@@ -329,10 +330,18 @@ void app_sockets::hold(const mirror& joiner, std::string_view room) {
 // Releases each held session once the other nodes know its joins of this turn. A node that does not
 // confirm them in time reports any later loss.
 void app_sockets::confirm_joins() {
-  for (const auto& [socket_number, joins] : std::exchange(new_joins_, {})) {
-    server_.nodes->when_joined(
-        joins.nsp, joins.rooms,
-        [gate = joins.gate, round = joins.number](const name_list&) { gate->release(round); });
+  const auto is_same = [](const join_round& left, const join_round& right) {
+    return left.nsp == right.nsp && left.rooms == right.rooms;
+  };
+  const auto rounds = std::exchange(new_joins_, {});
+  // The sockets of one command share a request.
+  for (const auto group : rounds | std::views::values | std::views::chunk_by(is_same)) {
+    std::vector<std::pair<std::shared_ptr<session_gate>, std::uint64_t>> holds;
+    for (const join_round& joins : group) holds.emplace_back(joins.gate, joins.number);
+    server_.nodes->when_joined(group.front().nsp, group.front().rooms,
+                               [holds = std::move(holds)](const name_list&) {
+                                 for (const auto& [gate, round] : holds) gate->release(round);
+                               });
   }
 }
 

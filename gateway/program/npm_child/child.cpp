@@ -19,6 +19,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdexcept>
+#include <sys/mman.h>
 #include <thread>
 
 namespace gossamer::npm_child {
@@ -125,6 +126,12 @@ std::optional<child_arguments> take_arguments(std::vector<std::string>& words) {
   arguments.only_emits = role == "emit";
   arguments.has_default_parser = role.starts_with("serve-json");
   arguments.has_affinity = role.ends_with("+keys");
+  void* const memory =
+      ::mmap(nullptr, sizeof(link_board), PROT_READ | PROT_WRITE, MAP_SHARED, board_fd, 0);
+  if (memory == MAP_FAILED)
+    throw std::invalid_argument("cannot map the application's memory: " + last_error().message());
+  ::close(board_fd);
+  arguments.board = static_cast<link_board*>(memory);
   words.erase(words.begin(), words.begin() + argument_count);
   return arguments;
 }

@@ -24,6 +24,8 @@
 
 namespace gossamer::npm_child {
 
+struct link_board;
+
 struct child_arguments {
   std::string folder;  // The folder of the `worker_group`. Empty for a process without a cluster.
   std::string application;
@@ -35,6 +37,7 @@ struct child_arguments {
   bool only_emits = false;
   bool has_default_parser = false;
   bool has_affinity = false;
+  link_board* board = nullptr;  // It stays mapped until the process ends.
 };
 
 /// Removes `bridge` and its arguments from the front of `words`, and returns the arguments. Returns

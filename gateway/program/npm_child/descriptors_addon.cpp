@@ -1,10 +1,12 @@
-// A Node-API addon with the calls for Unix sockets and signals that Node lacks. Each returns a
-// negative errno if it fails, and only `wait` blocks.
+// A Node-API addon with the calls for Unix sockets, memory and signals that Node lacks. Each
+// returns a negative errno if it fails, and only `wait` blocks.
 //
 //     pair(isPacket, fds)       writes two connected sockets into the Buffer, as 32-bit integers
 //     connect(path)             returns a packet socket; the path is a Buffer
 //     send(socket, fd, data)    sends a packet with a descriptor
+//     share(target)             returns the descriptor of a new board, mapped as `target.buffer`
 //     unread(socket)            returns 0 if the peer of a Unix socket has read all that was sent
+//     setBuffer(socket, bytes)  sets SO_SNDBUF, which the kernel doubles
 //     close(fd)                 closes a descriptor that this addon has made; in a worker thread,
 //                               Node's own function warns of descriptors that it has not opened
 //     wait(socket, events, ms)  waits until the socket is readable (1), writable (2) or either (3)
@@ -19,6 +21,7 @@
 // The addon runs on Node's C library, which may be musl or an old glibc. So it avoids the functions
 // that got new symbol versions in later glibc releases, such as timer_create and pthread_sigmask.
 #include "gateway/program/npm_child/descriptor_message.hpp"
+#include "gateway/program/npm_child/link_board.hpp"
 
 #include <array>
 #include <cerrno>
@@ -30,6 +33,7 @@
 #include <poll.h>
 #include <string_view>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -42,11 +46,14 @@ using napi_env = struct napi_environment*;
 using napi_value = struct napi_any_value*;
 using napi_callback_info = struct napi_call*;
 using napi_callback = napi_value (*)(napi_env, napi_callback_info);
+using napi_finalize = void (*)(napi_env, void*, void*);
 
 int napi_get_cb_info(napi_env, napi_callback_info, std::size_t*, napi_value*, napi_value*, void**);
 int napi_get_value_int32(napi_env, napi_value, std::int32_t*);
 int napi_get_buffer_info(napi_env, napi_value, void**, std::size_t*);
 int napi_create_int32(napi_env, std::int32_t, napi_value*);
+int napi_create_external_arraybuffer(napi_env, void*, std::size_t, napi_finalize, void*,
+                                     napi_value*);
 int napi_create_function(napi_env, const char*, std::size_t, napi_callback, void*, napi_value*);
 int napi_set_named_property(napi_env, napi_value, const char*, napi_value);
 }
@@ -101,9 +108,34 @@ int send_descriptor(const arguments& input) {
   return message.send(input.integer(0), input.integer(1)) < 0 ? -errno : 0;
 }
 
+int share_board(const arguments& input) {
+  constexpr std::size_t size_bytes = sizeof(gossamer::npm_child::link_board);
+  const auto fd = static_cast<int>(::syscall(SYS_memfd_create, "gossamer-board", MFD_CLOEXEC));
+  if (fd < 0) return -errno;
+  void* const memory = ::ftruncate(fd, size_bytes) == 0
+                           ? ::mmap(nullptr, size_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)
+                           : MAP_FAILED;
+  const int error = memory == MAP_FAILED ? errno : ENOTSUP;
+  const auto unmap = [](napi_env, void* start, void*) { ::munmap(start, size_bytes); };
+  napi_value buffer = nullptr;
+  if (memory != MAP_FAILED)
+    napi_create_external_arraybuffer(input.env, memory, size_bytes, unmap, nullptr, &buffer);
+  if (buffer != nullptr &&
+      napi_set_named_property(input.env, input.values[0], "buffer", buffer) == 0)
+    return fd;
+  ::close(fd);
+  return -error;
+}
+
 int count_unread(const arguments& input) {
   int size_bytes = 0;
   return ::ioctl(input.integer(0), SIOCOUTQ, &size_bytes) == 0 ? size_bytes : -errno;
+}
+
+int set_send_buffer(const arguments& input) {
+  const int size = input.integer(1);
+  return ::setsockopt(input.integer(0), SOL_SOCKET, SO_SNDBUF, &size, sizeof size) == 0 ? 0
+                                                                                        : -errno;
 }
 
 int close_descriptor(const arguments& input) {
@@ -239,7 +271,9 @@ extern "C" napi_value napi_register_module_v1(napi_env env, napi_value exports) 
   define<reap_child>(env, exports, "reap");
   define<connect_to>(env, exports, "connect");
   define<send_descriptor>(env, exports, "send");
+  define<share_board>(env, exports, "share");
   define<count_unread>(env, exports, "unread");
+  define<set_send_buffer>(env, exports, "setBuffer");
   define<close_descriptor>(env, exports, "close");
   define<wait_for_socket>(env, exports, "wait");
   define<guard_signal>(env, exports, "guard");

@@ -21,6 +21,12 @@ bool read_kind(std::size_t kind, wire::field_reader& reader, from_app::message& 
   }
 }
 
+std::string length_field(std::size_t length) {
+  std::string field;
+  wire::put_fixed(field, length, length_bytes);
+  return field;
+}
+
 }  // namespace
 
 void batch_reader::add(std::string_view received) {
@@ -30,14 +36,29 @@ void batch_reader::add(std::string_view received) {
   scanned_offset_ -= read_offset_;
   if (std::exchange(read_offset_, 0) > kept_bytes_max) buffer_.shrink_to_fit();
   buffer_ += received;
-  for (wire::reader reader(std::string_view(buffer_).substr(scanned_offset_));;) {
-    const std::size_t length = reader.fixed(length_bytes);
+  for (;;) {
+    wire::reader reader(std::string_view(buffer_).substr(scanned_offset_));
+    std::size_t length = reader.fixed(length_bytes);
     if (reader.failed() || length % piece_flag > reader.left()) return;
-    scanned_offset_ += length_bytes + reader.take(length % piece_flag).size();
+    if (const std::size_t known_bytes = std::exchange(ahead_bytes_, 0); known_bytes != 0) {
+      has_failed_ |= known_bytes > length % piece_flag;
+      if (has_failed_) return;
+      length -= known_bytes;
+      buffer_.replace(scanned_offset_, length_bytes + known_bytes, length_field(length));
+    }
+    scanned_offset_ += length_bytes + length % piece_flag;
+    ++part_count_;
     if (length >= piece_flag) continue;
     release_pieces();
     ++batch_count_;
   }
+}
+
+void batch_reader::add_ahead(std::string_view messages) {
+  if (messages.size() <= ahead_bytes_) return;
+  messages.remove_prefix(std::exchange(ahead_bytes_, messages.size()));
+  buffer_.insert(scanned_offset_, length_field(piece_flag + messages.size()).append(messages));
+  scanned_offset_ += length_bytes + messages.size();
 }
 
 bool batch_reader::begin_batch() {
@@ -68,9 +89,7 @@ void batch_writer::add(const to_app::message& message) {
 }
 
 void batch_writer::close_batch() {
-  std::string length;
-  wire::put_fixed(length, open_batch_.text.size() - length_bytes, length_bytes);
-  open_batch_.text.replace(0, length_bytes, length);
+  open_batch_.text.replace(0, length_bytes, length_field(open_batch_.text.size() - length_bytes));
   closed_bytes_ += open_batch_.text.size();
   closed_batches_.push_back(std::exchange(open_batch_.text, {}));
 }

@@ -4,7 +4,8 @@
 // between.
 //
 // The application may send the beginning of a batch ahead, as *pieces*: batches whose length has
-// `piece_flag`. They are executed with the batch that follows them, which may be empty.
+// `piece_flag`. They are executed with the batch that follows them, which may be empty. A *part*
+// is a batch or a piece.
 //
 // Pure. Limits: a batch has less than `piece_flag` bytes.
 #pragma once
@@ -26,6 +27,9 @@ class batch_reader {
   /// Appends received bytes, which makes the views of earlier messages invalid. Call it only after
   /// `next` has returned nothing.
   void add(std::string_view received);
+  /// Adds the first messages of the next part as a piece, and skips them when that part arrives. A
+  /// further call repeats the earlier messages of the same part. The rules of `add` apply.
+  void add_ahead(std::string_view messages);
   /// Returns the next message, or nothing if no complete batch is left or the input is malformed.
   [[nodiscard]] std::optional<from_app::message> next();
   [[nodiscard]] bool has_failed() const { return has_failed_; }
@@ -35,6 +39,8 @@ class batch_reader {
   void release_pieces() { released_offset_ = scanned_offset_; }
   /// Returns how many batches have been completed.
   [[nodiscard]] std::uint64_t batch_count() const { return batch_count_; }
+  /// Returns how many parts `add` has completed.
+  [[nodiscard]] std::uint64_t part_count() const { return part_count_; }
 
  private:
   [[nodiscard]] bool begin_batch();
@@ -44,6 +50,8 @@ class batch_reader {
   std::size_t released_offset_ = 0;  // The end of what may be executed.
   std::size_t scanned_offset_ = 0;   // The end of the last whole batch or piece.
   std::uint64_t batch_count_ = 0;
+  std::uint64_t part_count_ = 0;
+  std::size_t ahead_bytes_ = 0;  // What `add_ahead` has added of the next part.
   wire::field_reader batch_{std::string_view()};
   bool has_failed_ = false;
 };

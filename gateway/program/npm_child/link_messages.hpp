@@ -23,7 +23,7 @@
 namespace gossamer::npm_child {
 
 /// The version of these messages. The npm package and the program must have the same version.
-inline constexpr std::string_view link_version = "6";
+inline constexpr std::string_view link_version = "7";
 
 using text_list = std::vector<std::string_view>;
 using name_list = std::vector<std::string>;
@@ -197,6 +197,12 @@ struct change_room {
   friend void fields(auto& io, change_room& self) {
     io(self.socket, self.joins, self.room, self.made_at_ms);
   }
+};
+
+/// Stands for the last `change_room` with another socket, and counts as one.
+struct repeat_change {
+  std::uint64_t socket = 0;
+  friend void fields(auto& io, repeat_change& self) { io(self.socket); }
 };
 
 /// From now on, the session's broadcasts come to the application as `outgoing`.
@@ -545,7 +551,7 @@ using message =
                  credentials, count_bytes, set_tcp_option, translation, operator_result, name_user,
                  received, refusal, serve_keys, locate_key, hold_key, release_key, tell_worker,
                  open_guest, route_socket, route_input, key_report, pipe_flow, response_written,
-                 spare_readers, drop_acks, listen_for_gaps>;
+                 spare_readers, drop_acks, listen_for_gaps, repeat_change>;
 
 }  // namespace from_app
 

@@ -12,7 +12,7 @@ struct pipe_links::worker_link final : app_link::receiver {
       : owner(links),
         source(number),
         fd(std::move(socket)),
-        link(owner.home_, fd.get(), *this),
+        link(owner.home_, fd.get(), board, *this),
         pipes(owner.home_, link) {}
 
   void on_message(from_app::message& message) override {
@@ -30,6 +30,7 @@ struct pipe_links::worker_link final : app_link::receiver {
   pipe_links& owner;
   const source_number source;
   const unique_fd fd;
+  link_board board;  // It stays empty, because this link carries no changes of rooms.
   app_link link;
   piped_websockets pipes;
 };

@@ -8,11 +8,14 @@ import { socketIoPackage } from '../variant.cjs';
 import { Deployment, clusterVariables, concurrently, create, serverCount } from './deployment.mjs';
 import { assertNoGaps, each, fileAt, preload, range, staged, websocket } from './lib.mjs';
 
-/** Runs code that has `io` and `gossamer`, and returns the process when it has ended. */
-async function runJob(stage, env, code, options = {}) {
-  const source = `const io = new (require('${socketIoPackage}').Server)(${JSON.stringify(options)});
-    const gossamer = require('../../../gateway/npm_package').attach(io); ${code}`;
-  const job = stage.spawn([process.execPath, ...preload, '-e', source], { cwd: fileAt('.'), env: { ...stage.env, ...env } });
+/** Returns the command for code that has `io` and `gossamer`. It runs in this folder. */
+const commandOf = (code, options = {}) => [process.execPath, ...preload, '-e',
+  `const io = new (require('${socketIoPackage}').Server)(${JSON.stringify(options)});
+    const gossamer = require('../../../gateway/npm_package').attach(io); ${code}`];
+
+/** Returns the process when it has ended. */
+async function runJob(stage, env, code, options) {
+  const job = stage.spawn(commandOf(code, options), { cwd: fileAt('.'), env: { ...stage.env, ...env } });
   await job.waitFor(() => job.exit, 'the exit');
   return job;
 }
@@ -31,6 +34,42 @@ describe('jobs', concurrently, () => {
       await each(clients, (client) => client.gets(`after ${ending}`, range(1000)));
     }
     await assertNoGaps(app.workers);
+  }));
+
+  // The changes of 2,000 rooms do not fit on the board.
+  for (const roomCount of [1, 2000]) {
+    it(`a script respects ${roomCount} joins and leaves of a lone worker that is blocked ever since`, staged(async (stage) => {
+      const host = await clusterVariables();
+      const app = await stage.app({}, host);
+      const clients = await each(range(2), () => app.client({ ...websocket, rooms: ['room 0'] }));
+      const rounds = range(3);
+      const commands = rounds.map((round) =>
+        commandOf(`for (const room of [0, 1, 2, 3]) io.to('room ' + room).emit('news', ['script', ${round}, room].join())`));
+      await app.workers[0].run(({ io }, commands, cwd, roomCount) => commands.forEach(([program, ...args], round) => {
+        const rooms = Array.from({ length: roomCount }, (_, i) => (i < roomCount - 1 ? `filler ${i}` : `room ${round + 1}`));
+        io.emit('news', `worker,${round}`);
+        for (const socket of io.sockets.sockets.values()) for (const room of socket.rooms) socket.leave(room);
+        for (const socket of io.sockets.sockets.values()) socket.join(rooms);
+        process.getBuiltinModule('node:child_process').execFileSync(program, args, { cwd });
+      }), commands, fileAt('.'), roomCount);
+      await app.workers[0].run(({ io }) => void io.emit('news', 'end'));
+      const expected = rounds.flatMap((round) => [`worker,${round}`, `script,${round},${round + 1}`]);
+      await each(clients, (client) => client.gets('news', [...expected, 'end']));
+      await assertNoGaps(app.workers);
+    }));
+  }
+
+  it('a lone worker lists its sockets without its child, and asks a new host at once', staged(async (stage) => {
+    const host = await clusterVariables();
+    const app = await stage.app({}, host);
+    const [worker] = app.workers;
+    const client = await app.client(websocket);
+    const resume = stage.pause(worker.child());
+    assert.deepEqual(await worker.fetchIds([]), [client.id]);
+    resume();
+    const otherApp = await stage.app({}, await clusterVariables(host));
+    const otherClient = await otherApp.client(websocket);
+    assert.deepEqual(await worker.fetchIds([]), [client.id, otherClient.id].sort());
   }));
 
   it('scripts that start together find free ports, although each has a private /tmp', staged(async (stage) => {

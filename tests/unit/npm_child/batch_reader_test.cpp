@@ -1,4 +1,5 @@
 // When the pieces of a batch may be executed.
+#include "gateway/program/npm_child/link_board.hpp"
 #include "gateway/program/npm_child/link_codec.hpp"
 
 #include <gtest/gtest.h>
@@ -49,6 +50,50 @@ TEST(BatchReader, ReleasesOnlyWholePiecesEarlyAndRepeatsNone) {
   reader.release_pieces();
   EXPECT_EQ(rooms_after(reader, ""), "b");
   EXPECT_EQ(rooms_after(reader, last_piece.substr(1) + joins_of("d")), "cd");
+}
+
+std::string messages_of(std::string_view rooms) {
+  return joins_of(rooms).substr(4);
+}
+
+TEST(BatchReader, ExecutesMessagesThatCameAheadOnceAndInOrder) {
+  const std::string batch = joins_of("bcd");
+  for (std::size_t cut = 0; cut < batch.size(); ++cut) {
+    batch_reader reader;
+    ASSERT_EQ(rooms_after(reader, joins_of("a", piece_flag) + batch.substr(0, cut)), "");
+    reader.add_ahead(messages_of("b"));
+    reader.release_pieces();
+    EXPECT_EQ(rooms_after(reader, ""), "ab");
+    reader.add_ahead(messages_of("b"));
+    EXPECT_FALSE(reader.has_pieces());
+    reader.add_ahead(messages_of("bc"));
+    EXPECT_EQ(rooms_after(reader, ""), "");
+    EXPECT_EQ(rooms_after(reader, batch.substr(cut) + joins_of("e")), "cde");
+    EXPECT_EQ(reader.part_count(), 3U);
+  }
+}
+
+TEST(BatchReader, FailsIfAPartIsShorterThanWhatCameAhead) {
+  batch_reader reader;
+  reader.add_ahead(messages_of("ab"));
+  reader.add(joins_of("a"));
+  EXPECT_TRUE(reader.has_failed());
+}
+
+TEST(LinkBoard, KeepsAPostUntilItsPartHasArrivedAlsoWhenTheNumbersWrap) {
+  for (const std::uint64_t part : {0U, 1U, (1U << 17U) - 1, (1U << 18U) - 1, 1U << 18U}) {
+    link_board board{.label = static_cast<std::uint32_t>(part << link_board::size_bits) + 2,
+                     .messages = {'a', 'b', 'c'}};
+    board.retire(part - 1);
+    board.retire(part);
+    const link_board::post post = board.read();
+    EXPECT_EQ(post.messages, "ab");
+    EXPECT_TRUE(post.follows(part));
+    EXPECT_FALSE(post.follows(part - 1) || post.follows(part + 1));
+    board.retire(part + 1);
+    EXPECT_FALSE(board.has_post());
+    EXPECT_EQ(board.read().messages, "");
+  }
 }
 
 }  // namespace

@@ -241,7 +241,7 @@ function adapterClass(InMemoryAdapter, integration) {
 
     /** @type {(flags: Flags) => boolean} */
     mayAskRemoteClients(flags) {
-      return !staysLocal(flags) && integration.servingChild?.hasCluster !== false;
+      return !staysLocal(flags) && !integration.servingChild?.isAlone;
     }
 
     /**
@@ -390,7 +390,7 @@ function adapterClass(InMemoryAdapter, integration) {
      */
     fetchSockets(selection) {
       const local = super.fetchSockets(selection);
-      if (selection.flags?.local || integration.servingChild?.hasCluster === false || isConfined(selection)) return local;
+      if (selection.flags?.local || integration.servingChild?.isAlone || isConfined(selection)) return local;
       const message = { fetch: { rooms: selection.rooms, except: selection.except } };
       const remote = this.askAllPeers(message, selection.flags?.timeout);
       return Promise.all([local, remote]).then(([ownSockets, answers]) => ownSockets.concat(...answers));
@@ -398,7 +398,7 @@ function adapterClass(InMemoryAdapter, integration) {
 
     /** @type {(rooms: Set<unknown>) => Promise<Set<string>>} */
     sockets(rooms) {
-      if (integration.servingChild?.hasCluster === false) return super.sockets(rooms);
+      if (integration.servingChild?.isAlone) return super.sockets(rooms);
       return this.fetchSockets({ rooms }).then((sockets) => new Set(sockets.map(({ id }) => id)));
     }
 

@@ -16,8 +16,6 @@ const firstClusterAckId = 2 ** 30;
 /** A larger ack does not fit into a message between nodes. */
 const ackBytesMax = 15 << 20;
 const reasonLengthMax = 1024;
-/** The child has the same clock. A test's fake timers may replace the function later. */
-const monotonicNs = process.hrtime.bigint;
 
 /** @type {(socket?: Socket) => Mirror | undefined} */
 const mirrorOf = (socket) => /** @type {Mirror | undefined} */ (socket?.[mirrorKey]);
@@ -188,7 +186,7 @@ class Mirror {
       return;
     }
     const { child } = this.#conn;
-    this.#toChild.changeRoom(this.number, joins, name, Number(monotonicNs() / 1_000_000n));
+    child.link.changeRoom(this.number, joins, name);
     if (child.hasOtherSenders && child.commands.noteOwnChange(this.number, name)) child.confirmChanges();
     this.#announce();
   }

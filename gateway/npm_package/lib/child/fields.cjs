@@ -105,6 +105,11 @@ class Writer {
     return batch;
   }
 
+  /** @type {(target: Uint8Array, targetOffset: number, skippedBytes: number) => void} copies the batch without its length */
+  copyTo(target, targetOffset, skippedBytes) {
+    this.#buffer.copy(target, targetOffset, lengthBytes + skippedBytes, this.#offset);
+  }
+
   /** @param {number} size */
   #reserve(size) {
     if (this.#offset + size <= this.#buffer.length) return;

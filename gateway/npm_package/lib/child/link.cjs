@@ -2,8 +2,8 @@
 // after the ticks of an event that came alone. An emit also leaves at once, unless another emit has done so within
 // `earlyIntervalMs`, because synchronous work may follow it.
 //
-// A change of rooms always leaves at once, as a piece of its batch, because the application may now make another process emit.
-// The child then lets that event wait for the rest of the batch; see app_link.hpp.
+// A change of rooms is announced at once, on the board or else as a piece of its batch, because the application may now make
+// another process emit. The child then lets that event wait for the rest of the batch; see app_link.hpp.
 //
 // Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
 // that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
@@ -41,6 +41,15 @@ const repeatedFrames = [];
 /** @type {Set<Link>} the open links to the children of other workers */
 const siblingLinks = new Set();
 
+/** A test's fake timers may replace the function later. */
+const { hrtime } = process;
+
+/** The child has the same clock. */
+function monotonicMs() {
+  const time = hrtime();
+  return 1000 * time[0] + Math.floor(time[1] / 1e6);
+}
+
 /** Call this before the process blocks in its exit, because the children that stop wait for their links to be read. */
 function abortSiblingLinks() {
   for (const link of siblingLinks) link.abort();
@@ -50,6 +59,15 @@ class Link {
   toChild = new ToChild((kind) => this.#begin(kind));
   #writer = new Writer(2 * batchBytes);
   #unsent = new ByteQueue();
+  /** @type {import('./board.cjs').Board | undefined} exists while the link to the process's own child takes messages */
+  board;
+  /** The batches and pieces that have gone to the socket or to `#unsent`. */
+  #partCount = 0;
+  /** The bytes of the writer that are on the board. */
+  #postedBytes = 0;
+  /** @type {string | undefined} the room of this batch's last change */
+  #changedRoom;
+  #wasJoin = false;
   /** @type {{ isLifted: boolean, batches: Buffer[] }[]} each barrier with the batches between it and the next one */
   #barriers = [];
   #barredBytes = 0;
@@ -69,7 +87,7 @@ class Link {
   #willRetry = false;
   #isEnding = false;
   #holdCount = 0;
-  /** The bytes of this batch that have left as pieces, and the time of the first piece. */
+  /** The bytes of this batch that have left as pieces, and the time of its first piece or post. */
   #pieceBytes = 0;
   #firstPieceAt = 0;
   #changeDepth = 0;
@@ -231,7 +249,7 @@ class Link {
   /** Writes the batch now, unless it is held. Call this after a message that must not wait for the end of the turn. */
   flushNow() {
     if (this.#holdCount === 0 && !this.#holdsTick) this.flush();
-    else if (this.#pieceBytes > 0) this.announce();
+    else if (this.#pieceBytes + this.#postedBytes > 0) this.announce();
   }
 
   /** True if `flushNow` would end the batch, and no earlier batch waits in this process. */
@@ -242,13 +260,31 @@ class Link {
   /** Lets the child know of the messages so far before this call returns. Call this after a change of rooms. */
   announce() {
     this.#owesPiece = this.#holdCount + this.#changeDepth > 0;
-    if (this.#owesPiece) return;
+    if (this.#owesPiece || this.#post()) return;
     this.#endPiece();
     if (this.#unsent.size === 0 || this.#hasStuckBacklog) return;
     for (const deadline = performance.now() + backlogWaitMs; this.#unsent.size > 0 && performance.now() < deadline;) {
       if (!this.#writeUnsent()) this.#block(socketEvents.writable, Math.max(0, deadline - performance.now()));
     }
     this.#hasStuckBacklog = this.#unsent.size > 0;
+  }
+
+  /** @returns {boolean} true if all messages so far are in the kernel or on the board */
+  #post() {
+    if (this.#unsent.size + this.#barriers.length > 0) return false;
+    if (!this.board?.post(this.#partCount, this.#writer, this.#postedBytes)) return false;
+    if (this.#pieceBytes + this.#postedBytes === 0) this.#firstPieceAt = performance.now();
+    this.#postedBytes = this.#writer.size;
+    return true;
+  }
+
+  /** @type {(socket: number, joins: boolean, room: string) => void} */
+  changeRoom(socket, joins, room) {
+    const isRepeat = room === this.#changedRoom && joins === this.#wasJoin && this.#barriers.length === 0;
+    if (isRepeat) return this.toChild.repeatChange(socket);
+    this.toChild.changeRoom(socket, joins, room, joins ? monotonicMs() : 0);
+    this.#changedRoom = room;
+    this.#wasJoin = joins;
   }
 
   /** @param {() => void} change makes several changes of rooms, which are announced once */
@@ -264,7 +300,8 @@ class Link {
 
   /** @param {number} number a former `batchNumber` */
   mayHaveExecuted(number) {
-    return this.batchNumber > number || (this.#pieceBytes > 0 && performance.now() - this.#firstPieceAt >= pieceWaitMs);
+    return this.batchNumber > number
+      || (this.#pieceBytes + this.#postedBytes > 0 && performance.now() - this.#firstPieceAt >= pieceWaitMs);
   }
 
   /**
@@ -364,14 +401,16 @@ class Link {
 
   #endPiece() {
     if (this.#writer.size === 0) return;
-    if (this.#pieceBytes === 0) this.#firstPieceAt = performance.now();
+    if (this.#pieceBytes + this.#postedBytes === 0) this.#firstPieceAt = performance.now();
     this.#pieceBytes += this.#writer.size;
+    this.#postedBytes = 0;
     this.#enqueue(this.#writer.take(true));
   }
 
   #endBatch() {
     if (this.#pieceBytes + this.#writer.size === 0) return;
-    this.#pieceBytes = 0;
+    this.#pieceBytes = this.#postedBytes = 0;
+    this.#changedRoom = undefined;
     this.batchNumber++;
     this.#enqueue(this.#writer.take());
   }
@@ -400,6 +439,7 @@ class Link {
 
   /** @param {Buffer} batch */
   #send(batch) {
+    this.#partCount++;
     const writtenBytes = this.#unsent.size === 0 ? this.#write(batch) : 0;
     if (writtenBytes === batch.length) return;
     this.#unsent.add(batch.subarray(writtenBytes));
@@ -452,6 +492,7 @@ class Link {
     this.#passBarriers(true);
     this.flush();
     this.#isEnding = true;
+    this.board = undefined;
     this.#writeUnsent();
   }
 
@@ -468,6 +509,7 @@ class Link {
   }
 
   abort() {
+    this.board = undefined;
     this.#socket.destroy();
   }
 }

@@ -2,7 +2,7 @@
 // to_child.cjs and from_child.cjs have a function for each message.
 'use strict';
 
-const linkVersion = '6';
+const linkVersion = '7';
 
 const toChild = Object.freeze({
   send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRoom: 6, divert: 7, awaitDrain: 8, clientAck: 9, declare: 10,
@@ -10,7 +10,7 @@ const toChild = Object.freeze({
   requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25, translation: 26,
   operatorResult: 27, nameUser: 28, received: 29, refusal: 30, serveKeys: 31, locateKey: 32, holdKey: 33, releaseKey: 34,
   tellWorker: 35, openGuest: 36, routeSocket: 37, routeInput: 38, keyReport: 39, pipeFlow: 40, responseWritten: 41,
-  spareReaders: 42, dropAcks: 43, listenForGaps: 44,
+  spareReaders: 42, dropAcks: 43, listenForGaps: 44, repeatChange: 45,
 });
 const fromChild = Object.freeze({
   text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,

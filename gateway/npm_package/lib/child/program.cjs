@@ -11,7 +11,9 @@ const { limitWarnings, refuseSetting, withCode } = require('../base/warnings.cjs
  * @property {(isPacket: number, fds: Buffer) => number} pair
  * @property {(path: Buffer) => number} connect
  * @property {(socket: number, fd: number, data: Buffer) => number} send
+ * @property {(target: { buffer: ArrayBuffer }) => number} share
  * @property {(socket: number) => number} unread
+ * @property {(socket: number, sizeBytes: number) => number} setBuffer
  * @property {(fd: number) => number} close
  * @property {(socket: number, events: number, timeoutMs: number) => number} wait
  * @property {(signal: number, seconds: number) => number} guard
@@ -76,7 +78,7 @@ function findProgram() {
   const addonModule = { exports: /** @type {Addon} */ ({}) };
   try {
     process.dlopen(addonModule, path.join(realpathSync(program), '../gossamer-descriptors.node'));
-    if (!addonModule.exports.wait) throw new Error('this program and the package are of different releases');
+    if (!addonModule.exports.share) throw new Error('this program and the package are of different releases');
   } catch (cause) {
     throw withCode('program_unusable',
       new Error(`socket.io-gossamer: cannot use the program ${program}: ${/** @type {Error} */ (cause).message}`, { cause }));

@@ -67,6 +67,11 @@ class ToChild {
     this.#begin(toChild.changeRoom).number(socket).flag(joins).text(room).number(madeAtMs);
   }
 
+  /** @param {number} socket */
+  repeatChange(socket) {
+    this.#begin(toChild.repeatChange).number(socket);
+  }
+
   /** @type {(session: number) => void} */
   divert(session) {
     this.#begin(toChild.divert).number(session);

@@ -5,6 +5,7 @@ const { spawn } = require('node:child_process');
 const { createInterface } = require('node:readline');
 const { setImmediate } = require('node:timers');
 const { adopt } = require('../engine/accepted.cjs');
+const { Board } = require('../child/board.cjs');
 const { Commands } = require('../adapter/commands.cjs');
 const { CommandWaits } = require('../child/command_waits.cjs');
 const { Connection } = require('../engine/connection.cjs');
@@ -118,7 +119,7 @@ class Child {
   #retireNumber;
   /** @type {Child | undefined} */
   #predecessor;
-  /** @type {number[]} the child's ends of the link and of the upgrades, until the child starts */
+  /** @type {number[]} the child's ends of the link and of the upgrades, and the board, until the child starts */
   #descriptors;
   /** @type {import('node:child_process').ChildProcess | undefined} */
   #process;
@@ -141,7 +142,8 @@ class Child {
     this.hasCluster = plan.group.folder !== '';
     this.hasRecovery = plan.hasRecovery;
     const [link, upgrades] = [socketPair(addon, 'stream'), socketPair(addon, 'packet')];
-    this.#descriptors = [link[1], upgrades[1]];
+    const board = new Board(addon, link[0]);
+    this.#descriptors = [link[1], upgrades[1], board.fd];
     this.link = new Link(link[0], {
       receive: this.#inbox.receive,
       endRead: this.#inbox.endRead,
@@ -149,6 +151,7 @@ class Child {
       ended: (failure) => this.#onLinkEnd(failure),
       firstBacklog: () => process.nextTick(updateListeners),
     });
+    this.link.board = board;
     this.#commandWaits = new CommandWaits(addon, upgrades[0], this.link);
     this.pipes = new LinkedPipes(this.link);
     this.upgrades = new Upgrades(addon, upgrades[0], plan.group.folder, plan.serverName, this.pipes);
@@ -243,8 +246,13 @@ class Child {
 
   /** Call this after a command for other nodes. It blocks until the command has left the child; see command_waits.cjs. */
   sendCommand() {
-    if (this.isRunning && this.isReady) this.#commandWaits.flushAndWait();
+    if (this.isRunning && this.isReady && !this.isAlone) this.#commandWaits.flushAndWait();
     else this.link.flushNow();
+  }
+
+  /** True if a request would find no other node now. */
+  get isAlone() {
+    return !this.hasCluster || (this.isReady && this.isRunning && !this.hasRedis && Boolean(this.link.board?.isAlone));
   }
 
   /** Forgets the changes of rooms so far, once no command that precedes them can come. */
