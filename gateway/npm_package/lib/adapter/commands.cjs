@@ -20,10 +20,11 @@ class Commands {
   unappliedCount = 0;
   #mirrors;
   changeCount = 0;
-  /** @type {(number | string)[]} the socket and the room of each change that is newer than `#ownChanges` */
+  /** @type {any[]} the socket and the room of each change that is newer than `#ownChanges` */
   #listedChanges = [];
-  /** @type {Map<string, number>} the count of the latest change of each socket and room, oldest first */
+  /** @type {Map<string, { count: number, sockets: Map<number, number> }>} the counts of the latest changes, oldest first */
   #ownChanges = new Map();
+  #forgottenCount = 0;
 
   /** @param {Map<number, import('./mirror.cjs').Mirror>} mirrors */
   constructor(mirrors) {
@@ -39,10 +40,20 @@ class Commands {
 
   #indexChanges() {
     const changes = this.#listedChanges;
-    for (let i = 0; i < changes.length; i += 2) {
-      const key = `${changes[i]} ${changes[i + 1]}`;
-      this.#ownChanges.delete(key);
-      this.#ownChanges.set(key, this.changeCount + 1 - (changes.length - i) / 2);
+    for (let i = 0; i < changes.length;) {
+      const room = changes[i + 1];
+      const entry = this.#ownChanges.get(room) ?? { count: 0, sockets: new Map() };
+      this.#ownChanges.delete(room);
+      this.#ownChanges.set(room, entry);
+      for (const [socket, count] of entry.sockets) {
+        if (count > this.#forgottenCount) break;
+        entry.sockets.delete(socket);
+      }
+      for (; changes[i + 1] === room; i += 2) {
+        entry.count = this.changeCount + 1 - (changes.length - i) / 2;
+        entry.sockets.delete(changes[i]);
+        entry.sockets.set(changes[i], entry.count);
+      }
     }
     changes.length = 0;
   }
@@ -50,16 +61,17 @@ class Commands {
   /** @type {(socket: number, room: string, changeCount: number) => boolean} */
   #hasChangedSince(socket, room, changeCount) {
     if (changeCount >= this.changeCount) return false;
-    this.#indexChanges();
-    return (this.#ownChanges.get(`${socket} ${room}`) ?? 0) > changeCount;
+    if (this.#listedChanges.length > 0) this.#indexChanges();
+    return (this.#ownChanges.get(room)?.sockets.get(socket) ?? 0) > changeCount;
   }
 
   /** @param {number} changeCount no later command has a lower count */
   forgetUpTo(changeCount) {
     this.#listedChanges.splice(0, this.#listedChanges.length - 2 * (this.changeCount - changeCount));
-    for (const [key, count] of this.#ownChanges) {
+    this.#forgottenCount = changeCount;
+    for (const [room, { count }] of this.#ownChanges) {
       if (count > changeCount) return;
-      this.#ownChanges.delete(key);
+      this.#ownChanges.delete(room);
     }
   }
 
@@ -84,16 +96,17 @@ class Commands {
         const socket = this.#mirrors.get(change.socket)?.socket;
         if (socket) bySocket.getOrInsert(socket, []).push(change);
       }
+      /** @type {Change[]} */
+      const orderedChanges = [];
+      /** @param {import('../base/internals.cjs').Socket} socket */
+      const take = (socket) => {
+        for (const change of bySocket.get(socket) ?? []) orderedChanges.push(change);
+        bySocket.delete(socket);
+      };
       const [first] = bySocket.keys();
-      const orderedSockets = new Set();
-      if (bySocket.size > 1) {
-        const rooms = new Set(selectedRooms.map(roomOfName));
-        first.adapter.apply({ rooms }, (socket) => {
-          if (bySocket.has(socket)) orderedSockets.add(socket);
-        });
-      }
-      for (const socket of bySocket.keys()) orderedSockets.add(socket);
-      this.#apply(changeCount, [...orderedSockets].flatMap((socket) => bySocket.get(socket) ?? []));
+      if (bySocket.size > 1) first.adapter.apply({ rooms: new Set(selectedRooms.map(roomOfName)) }, take);
+      bySocket.keys().forEach(take);
+      this.#apply(changeCount, orderedChanges);
     });
   }
 
