@@ -17,6 +17,7 @@
 #include <gossamer/cluster.hpp>
 #include <gossamer/entities.hpp>
 #include <gossamer/server.hpp>
+#include <gossamer/store.hpp>
 #include <latch>
 #include <map>
 #include <memory>
@@ -275,10 +276,9 @@ class stopwatch {
   watch.report(clock_us, count);
 }
 
-/// Makes `count` calls. Each of 64 callers has one call open, and takes 16 keys in turn.
-void call_entities(gossamer::server& io, const gossamer::entity_type<counter>& counters,
-                   int count) {
-  constexpr int caller_count = 64;
+/// Makes `count` calls. Each caller has one call open, and takes 16 keys in turn.
+void call_entities(gossamer::server& io, const gossamer::entity_type<counter>& counters, int count,
+                   int caller_count = 64) {
   std::latch running(caller_count);
   std::vector<gossamer::pending_call> callers(caller_count);
   for (int caller = 0; caller < caller_count; ++caller) {
@@ -364,7 +364,21 @@ caf::actor await_name(gossamer::server& io, const std::string& name) {
   watch.report(watch.clock_us(), count);
 }
 
+[[noreturn]] void run_stored(int caller_count) {
+  gossamer::options options;
+  options.store = gossamer::open_store("sqlite:counters.db");
+  gossamer::server io(options);
+  const auto counters = io.entities<counter>("stored", {.uses_store = true});
+  counters.on(add, [](counter& state, int amount) { return state.sum += amount; });
+  call_entities(io, counters, 16 * caller_count, caller_count);
+  constexpr int count = 4096;
+  stopwatch watch(io.system(), {});
+  call_entities(io, counters, count, caller_count);
+  watch.report(watch.clock_us(), count);
+}
+
 [[noreturn]] void run_on_gossamer(const std::string& name, std::uint16_t port) {
+  if (name.starts_with("stored")) run_stored(name == "stored-alone" ? 1 : 64);
   if (name == "idle" || name == "busy" || name == "detached") serve_echoes(name, port);
   if (name.contains("entit")) run_entities(name, port);
   gossamer::server io(options_for(name, port));

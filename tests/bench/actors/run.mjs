@@ -30,6 +30,7 @@ const workloads = [
   { key: 'lone-copies', title: 'a call of an entity on a lone node', variants: { entity: 'one copy', 'entity-copied': 'the default' } },
   { key: 'copies', title: 'a call of an entity on one of two nodes', far: 'far-entities',
     variants: { 'shared-entity': 'one copy', 'shared-entity-copied': 'the default, two copies' } },
+  { key: 'stored', title: 'a call of an entity in SQLite', variants: { 'stored-alone': 'one caller', stored: '64 callers' } },
   { key: 'structs', title: 'a struct in a stream between nodes', far: 'far',
     variants: { inspected: 'with its own `inspect`', described: 'described' } },
   { key: 'handles', title: 'a request to another node through', far: 'far',
@@ -109,7 +110,7 @@ async function withServer(runtime, name, action) {
 function costsOf(runtime, name, far) {
   /** @param {number} [port] */
   async function run(port) {
-    const program = new Process(commands[runtime](name, port));
+    const program = new Process(commands[runtime](name, port), { cwd: temporaryFolder() });
     const [line] = await program.says(/^\{.*\}$/m);
     await program.end('SIGKILL');
     return JSON.parse(line);
