@@ -100,6 +100,15 @@ describe('a lone worker', { concurrency: 2 }, () => {
     await acceptedBy(site, site.workers);
   });
 
+  it('lets connections beyond maxConnections wait', async (t) => {
+    const port = await freePorts(1);
+    const site = await loneSite(t, { extra: `const side = require('node:http')
+      .createServer((_, response) => setTimeout(() => response.end('1'), 20)).listen(${port}, '127.0.0.1');
+      side.maxConnections = 1;` });
+    const answers = Array.from({ length: 6 }, () => answerer({ url: `http://127.0.0.1:${port}` }));
+    assert.deepEqual(await Promise.all(answers), [1, 1, 1, 1, 1, 1]);
+  });
+
   it('frees the port if the primary is killed, although it still saves its games', async (t) => {
     const site = await loneSite(t, { env: rules, extra: `require('socket.io-gossamer')
       .attach(io, { affinity: { save: () => new Promise(() => {}), restore() {} } });` });

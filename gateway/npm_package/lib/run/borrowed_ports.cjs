@@ -16,7 +16,8 @@ function borrow({ loanNumber, backlog }, port) {
   const server = listeningServers().find((candidate) => isDeepStrictEqual(candidate.address(), address));
   /** @type {any} It has no `onconnection` if the server has left its port. */
   const handle = server && Reflect.get(server, '_handle');
-  if (!handle?.onconnection || port.listen(backlog) !== 0) {
+  // Beyond `maxConnections`, connections wait in the primary, whereas the server itself would drop them.
+  if (!handle?.onconnection || Number.isFinite(server?.maxConnections) || port.listen(backlog) !== 0) {
     port.close();
     return;
   }
