@@ -119,3 +119,9 @@ for (const [name, way] of Object.entries(ways)) {
     }
   });
 }
+
+it('keeps the request that shouldUpgradeCallback has seen', async (t) => {
+  const seen = [];
+  const prepare = ({ server }) => { server.shouldUpgradeCallback = (request) => seen.push(request) > 0; };
+  assert.equal((await open(t, ways['a WebSocket'], { prepare })).socket.request, seen[0]);
+});

@@ -420,8 +420,9 @@ function patchEngine(engine, hooks) {
   engine.init();
 }
 
-/** Matches the source text of the listeners that Engine.IO and Socket.IO give to an HTTP server and to an upgrade's socket. */
-const ownListenerPattern = /\.destroyUpgrade\b|intercepting request for path|evs\[i\]\.call\(srv|^\(\) => this\.emit\("close"\)$/;
+/** These match the source text of what Node, Engine.IO and Socket.IO give to an HTTP server and to an upgrade's socket. */
+const ownListenerPatterns = [/\.destroyUpgrade\b/, /intercepting request for path/, /evs\[i\]\.call\(srv/,
+  /^\(\) => this\.emit\("close"\)$/, /^function\(\) \{\s+return this\.listenerCount\('upgrade'\) > 0;\s+\}$/];
 
 /**
  * True if an engine shows a handshake's request to no code of the application. CORS with fixed options shows only the origin.
@@ -433,7 +434,7 @@ function hidesRequests(engine, listeners) {
   return !allowRequest && Reflect.get(engine, 'middlewares').length === (cors && typeof cors !== 'function' ? 1 : 0)
     && engine.listenerCount('headers') + engine.listenerCount('initial_headers') === 0
     && ['generateId', 'handleRequest', 'handleUpgrade'].every((name) => !Object.hasOwn(engine, name) && isOwnMethod(engine, name))
-    && listeners.every((listener) => ownListenerPattern.test(String(listener)));
+    && listeners.every((listener) => ownListenerPatterns.some((pattern) => pattern.test(String(listener))));
 }
 
 /**

@@ -30,7 +30,8 @@ function isUnseen(engine, request) {
   if (request.httpVersionMajor !== 1 || !request.complete || request.res) return false;
   if (socket.encrypted || server?.emit !== EventEmitter.prototype.emit || server.listenerCount('connection') > 1) return false;
   if (request.upgrade && (socket._httpMessage !== undefined || !isUsual(socket))) return false;
-  const listeners = request.upgrade ? server.listeners('upgrade').concat(socket.listeners('close')) : server.listeners('request');
+  const listeners = request.upgrade
+    ? [server.shouldUpgradeCallback, ...server.listeners('upgrade'), ...socket.listeners('close')] : server.listeners('request');
   return hidesRequests(engine, listeners) && isUsual(request);
 }
 
