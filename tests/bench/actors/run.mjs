@@ -27,7 +27,8 @@ const workloads = [
   { key: 'remote-stream', title: 'a message in a stream between nodes', peers: all_peers, far: 'far' },
   { key: 'entity', title: 'a call of a local entity', peers: ['pekko'] },
   { key: 'remote-entity', title: 'a call of a remote entity', peers: ['pekko'], far: 'far-entities' },
-  { key: 'lone-copies', title: 'a call of an entity on a lone node', variants: { entity: 'one copy', 'entity-copied': 'the default' } },
+  { key: 'lone-copies', title: 'a call of an entity on a lone node',
+    variants: { entity: 'one copy', 'entity-copied': 'the default' } },
   { key: 'copies', title: 'a call of an entity on one of two nodes', far: 'far-entities',
     variants: { 'shared-entity': 'one copy', 'shared-entity-copied': 'the default, two copies' } },
   { key: 'stored', title: 'a call of an entity in SQLite', variants: { 'stored-alone': 'one caller', stored: '64 callers' } },
@@ -55,11 +56,12 @@ const builds = settings.baseline ? ['gossamer', 'baseline'] : ['gossamer'];
 requirePrograms([settings.program, settings.baseline].filter(Boolean));
 const chosen = choose(workloads, settings.operands, 'workload');
 choose(all_peers.map((key) => ({ key })), settings.peers, 'peer');
-const peers = all_peers.filter((peer) => settings.peers.includes(peer) && chosen.some((workload) => workload.peers?.includes(peer)));
+const peers = all_peers.filter((peer) => settings.peers.includes(peer) && chosen.some((row) => row.peers?.includes(peer)));
 const folder = temporaryFolder();
 
 /** @param {string} advice @param {string[]} command It runs in this script's folder. */
-const prepare = (advice, [file, ...words]) => required(() => execFileSync(file, words, { cwd: import.meta.dirname }), `${advice}: `);
+const prepare = (advice, [file, ...words]) =>
+  required(() => execFileSync(file, words, { cwd: import.meta.dirname }), `${advice}: `);
 /** @type {(...command: string[]) => (name: string, port?: number) => string[]} */
 const withOperands = (...command) => (name, port) => [...command, name, ...port ? [String(port)] : []];
 

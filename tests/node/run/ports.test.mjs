@@ -102,7 +102,7 @@ describe('a lone worker', { concurrency: 2 }, () => {
 
   it('lets connections beyond maxConnections wait', async (t) => {
     const port = await freePorts(1);
-    const site = await loneSite(t, { extra: `const side = require('node:http')
+    await loneSite(t, { extra: `const side = require('node:http')
       .createServer((_, response) => setTimeout(() => response.end('1'), 20)).listen(${port}, '127.0.0.1');
       side.maxConnections = 1;` });
     const answers = Array.from({ length: 6 }, () => answerer({ url: `http://127.0.0.1:${port}` }));

@@ -76,7 +76,8 @@ export async function withServers(servers, worker_count, work) {
         roots.push(started[0].pid);
         return started[0];
       };
-      const ports = await (worker_count > 1 ? server.startWorkers(run, worker_count) : (server.startUnderRun ?? server.start)(run));
+      const ports = await (worker_count > 1
+        ? server.startWorkers(run, worker_count) : (server.startUnderRun ?? server.start)(run));
       subjects.push({ key: server.key, ports, pids: withDescendants(roots) });
     }
     return await work(subjects);
