@@ -180,6 +180,17 @@ class Hosts(Scripts):
                 self.call('down')
         self.assertFalse((state / 'start').exists())
 
+    def test_keep_the_votes_of_a_host_until_it_is_ended(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 3}\n')
+        self.call('up', '--inventory', hosts, **BACKEND)
+        saved = self.folder / '.local/state/gossamer/hosts'
+        wait_until(saved.exists)
+        self.assertRegex(saved.read_text(), r'^gossamer hosts 1\nself ')
+        self.call('down')
+        self.assertFalse(saved.exists())
+
     def test_end_no_host_that_the_others_need_for_their_minimum(self):
         self.addCleanup(self.call, 'down')
         port = free_ports(12)
