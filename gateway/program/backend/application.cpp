@@ -65,7 +65,8 @@ std::function<void()> application::client_closer() const {
   return [weak_app = std::weak_ptr(context_)] {
     const auto app = weak_app.lock();
     const std::size_t count = app == nullptr ? 0 : app->io.sockets().socket_count();
-    if (count == 0) return;
+    // The votes may have come while this call has waited for its lane.
+    if (count == 0 || !app->facts.is_fenced()) return;
     app->facts.log.warn("this node is cut off from most hosts, and closes its {} clients", count);
     (void)app->io.local().close_connections();  // After an error, the next call does it.
   };
