@@ -75,6 +75,7 @@ for (const [name, way] of Object.entries(ways)) {
         [request.method, request.httpVersion, request.complete, request.url, request.headersDistinct['x-team'], handshake.secure],
         ['GET', '1.1', true, handshake.url, ['red'], false]);
       assert.deepEqual([request.socket.remoteAddress, request.socket.destroyed], ['127.0.0.1', !way.transports]);
+      assert.equal(request.res, way.transports ? undefined : null);
       assert.equal(await connectionCount(server), 1);
     });
 

@@ -54,6 +54,7 @@ class RequestRecord {
     this.url = request.url;
     this.headers = request.headers;
     this._query = request._query;
+    if (request.res === null) this.res = null;
   }
 
   /** Socket.IO only asks whether this is encrypted. */
