@@ -66,12 +66,16 @@ void session_forwarder::close() {
   }
 }
 
-void session_forwarder::release_polls() {
+bool session_forwarder::release_polls() {
+  bool has_polls = false;
   for (shard& each_shard : shards_) {
     const std::lock_guard lock(each_shard.mutex);
-    for (const auto& [stream, poll] : each_shard.requests.waiting_polls())
+    for (const auto& [stream, poll] : each_shard.requests.waiting_polls()) {
       port_->send_to(*poll.owner, message_about(stream, poll, kind::release));
+      has_polls = true;
+    }
   }
+  return has_polls;
 }
 
 void session_forwarder::end_clients() {

@@ -58,8 +58,8 @@ class session_forwarder final : public transport::session_nodes,
   /// unknown. Call it when the server's sessions have ended, on a thread that is not a lane.
   void close();
   /// Asks other nodes to answer the polls that wait on this node, so that their sessions outlive
-  /// its stop.
-  void release_polls();
+  /// its stop. Returns false if no such poll waits.
+  bool release_polls();
   /// Ends the polls and WebSockets on this node whose sessions are elsewhere. Call it when the
   /// server stops.
   void end_clients();

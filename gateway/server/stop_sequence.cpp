@@ -42,8 +42,11 @@ void close_and_wait(lane_group& lanes, http::server& http_server, milliseconds t
   if (forwarder != nullptr) {
     const time_point released_by = clock::now() + std::min(release_time, timeout / 2);
     while (clock::now() < released_by) {
-      forwarder->release_polls();
-      if (lanes.await(closed, clock::now() + step)) break;
+      if (forwarder->release_polls()) {
+        lanes.wait_until(clock::now() + step);
+      } else if (lanes.await(closed, clock::now() + step)) {
+        break;
+      }
     }
     forwarder->end_clients();
   }

@@ -276,7 +276,7 @@ void app_driver::on_timer(time_point) {
   sockets_.expire_acks(home_.now());
   if (affinity_) affinity_->on_second();
   // A closed server still forwards the polls on its last connections, and waits for their answers.
-  if (!serves_ && forwarder_ != nullptr) forwarder_->release_polls();
+  if (!serves_ && forwarder_ != nullptr) (void)forwarder_->release_polls();
   if (!link_.is_reading() || !serves_) return;
   descriptors_.listen(core_.lanes().tag());
   if (!link_.is_backed_up()) overtaken_.clear();
