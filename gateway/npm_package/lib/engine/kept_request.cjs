@@ -54,7 +54,7 @@ class RequestRecord {
     this.url = request.url;
     this.headers = request.headers;
     this._query = request._query;
-    if (request.res === null) this.res = null;
+    if (request.res === null) Reflect.set(this, 'res', null);
   }
 
   /** Socket.IO only asks whether this is encrypted. */
