@@ -3,7 +3,7 @@
 // A listener that returns no promise may have begun *hidden work*, as when a framework calls the real handler. Hooks on all
 // promises would find that work, but slow the whole application. So only the time of the last such call is kept.
 //
-// Limits: a library's promise may count as finished after `libraryPromiseMs`.
+// Limits: beyond `oldTasksMax`, a library's promise may count as finished after `libraryPromiseMs`.
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { clearInterval, setImmediate, setInterval } = require('node:timers');
@@ -20,13 +20,16 @@ const { ClientWork } = require('./work_ledger.cjs');
 
 /** Frees the tasks that end without notice. A stop also sweeps at each of its steps. */
 const sweepMs = 1000;
-/** A library's running work may have no reference to its promise. So only an older promise ends when it is collected. */
+/** A library's running work may have no reference to its promise. So only surplus old promises end when they are collected. */
 const libraryPromiseMs = 600_000;
+const oldTasksMax = 1000;
 const briefly = { depth: 0, customInspect: false, colors: false, maxArrayLength: 0, maxStringLength: 0, breakLength: Infinity };
 const now = () => performance.now();
 
 /** @type {Set<Work>} the work of all clients that have had a task since the last sweep, also of those that have left */
 const activeWork = new Set();
+/** @type {Set<Task>} the old tasks whose promises are kept. They make a stop wait until its deadline, and report the cut. */
+const oldTasks = new Set();
 /** @type {NodeJS.Timeout | undefined} */
 let sweeper;
 let [skippedCount, cutCount, abandonedCount] = [0, 0, 0];
@@ -43,6 +46,10 @@ const isPending = (promise) =>
  */
 const isWatchable = (result) => Boolean(result)
   && (isPromise(result) || (typeof result.isPending === 'function' && typeof result.then === 'function'));
+
+/** @param {Task} task has the promise of a library */
+const keeps = (task) =>
+  now() < task.since + libraryPromiseMs || (oldTasks.size < oldTasksMax ? oldTasks.add(task) : oldTasks).has(task);
 
 class Work extends ClientWork {
   /** @type {(() => void) | undefined} closes a dismissed client */
@@ -66,7 +73,7 @@ class Work extends ClientWork {
 
   /** @param {Task} task */
   finish(task) {
-    if (task.isPromise) this.#promises.delete(task);
+    if (task.isPromise && this.#promises.delete(task)) oldTasks.delete(task);
     this.end(task, now);
     if (this.mayClose) this.closeSoon();
   }
@@ -100,9 +107,7 @@ class Work extends ClientWork {
     for (const [task, reference] of this.#promises) {
       const promise = reference instanceof WeakRef ? reference.deref() : reference;
       if (!promise || !isPending(promise)) this.finish(task);
-      else if (promise === reference && (isPromise(promise) || now() > task.since + libraryPromiseMs)) {
-        this.#promises.set(task, new WeakRef(promise));
-      }
+      else if (promise === reference && (isPromise(promise) || !keeps(task))) this.#promises.set(task, new WeakRef(promise));
     }
     for (const task of this.expired(now())) {
       if (this.dismissal && this.#promises.size === 0) abandonedCount++;
