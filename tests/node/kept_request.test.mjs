@@ -1,25 +1,19 @@
-// A session lets go of a request and a socket that the application has not seen, and the application cannot tell.
+// A session keeps the request and the socket that Node.js has made for its handshake.
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import http from 'node:http';
 import net from 'node:net';
 import { describe, it } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
-import { ask, itOnGossamer, serve } from './harness.mjs';
+import { ask, serve } from './harness.mjs';
 
-setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc');
 const ways = { 'a WebSocket': { transports: ['websocket'] }, 'an upgraded session': {} };
 const connectionCount = (server) => promisify(server.getConnections).call(server);
 
 /** Connects one client, and waits until only its WebSocket is open and a heartbeat has passed. */
-async function open(t, way, { options = {}, prepare = () => {} } = {}) {
-  const served = await serve(t, { pingInterval: 50, pingTimeout: patience_ms, ...options });
-  prepare(served);
+async function open(t, way) {
+  const served = await serve(t, { pingInterval: 50, pingTimeout: patience_ms });
   const client = await served.connect({ ...way, extraHeaders: { 'X-Team': 'red' }, query: { game: 'chess' } });
   await ask(client, 'echo', 0);
   const socket = served.io.sockets.sockets.get(client.id);
@@ -28,45 +22,14 @@ async function open(t, way, { options = {}, prepare = () => {} } = {}) {
   return { ...served, client, socket };
 }
 
-function watchSockets(t, listener) {
-  subscribe('net.server.socket', listener);
-  t.after(() => unsubscribe('net.server.socket', listener));
+function watch(t, channel, listener) {
+  subscribe(channel, listener);
+  t.after(() => unsubscribe(channel, listener));
 }
-
-/** Each gives `note` the handshake's request or its socket first. */
-const viewers = {
-  'a middleware': (note) => ({ prepare: ({ io }) => io.engine.use((request, _, next) => next(void note(request))) }),
-  allowRequest: (note) => ({ options: { allowRequest: (request, done) => done(void note(request), true) } }),
-  'a function for CORS': (note) => ({ options: { cors: (request, done) => done(void note(request), {}) } }),
-  generateId: (note) => ({ prepare: ({ io }) => { io.engine.generateId = (request) => note(request) && 'an id'; } }),
-  'a listener of headers': (note) => ({ prepare: ({ io }) => io.engine.on('headers', (_, request) => note(request)) }),
-  'a listener of sessions': (note) => ({ prepare: ({ io }) => io.engine.on('connection', (conn) => note(conn.request)) }),
-  'a listener of connections': (note) => ({ prepare: ({ server }) => server.on('connection', note) }),
-  'a listener in the place of the engine\'s': (note) => ({
-    prepare({ io, server }) {
-      server.removeAllListeners('request').on('request', (...args) => note(args[0]) && io.engine.handleRequest(...args));
-      server.removeAllListeners('upgrade').on('upgrade', (...args) => note(args[0]) && io.engine.handleUpgrade(...args));
-    },
-  }),
-};
 
 for (const [name, way] of Object.entries(ways)) {
   describe(name, () => {
-    itOnGossamer('lets go of its sockets, also with CORS and a second namespace', async (t) => {
-      const references = [];
-      watchSockets(t, ({ socket }) => references.push(new WeakRef(socket)));
-      const { io, connect } = await open(t, way, { options: { cors: { origin: true } } });
-      io.of('/other');
-      for (let count = 0; count < 10; count++) await event((await connect(way)).io.socket('/other'), 'connect');
-      assert.ok(references.length > 10);
-      await until(async () => {
-        await nextTurn();
-        collect();
-        return references.filter((reference) => reference.deref()).length < 5; // Node's spare parsers keep their last sockets.
-      }, 'the collection of the sockets');
-    });
-
-    it('has its request when the application first asks', async (t) => {
+    it('has its request', async (t) => {
       const { socket, server } = await open(t, way);
       const { request, handshake } = socket;
       assert.ok(request instanceof http.IncomingMessage && request.socket instanceof net.Socket && request === socket.request);
@@ -75,7 +38,7 @@ for (const [name, way] of Object.entries(ways)) {
         [request.method, request.httpVersion, request.complete, request.url, request.headersDistinct['x-team'], handshake.secure],
         ['GET', '1.1', true, handshake.url, ['red'], false]);
       assert.deepEqual([request.socket.remoteAddress, request.socket.destroyed], ['127.0.0.1', !way.transports]);
-      assert.equal(request.res, way.transports ? undefined : null);
+      assert.deepEqual([request.res, request.readableEnded], way.transports ? [undefined, false] : [null, true]);
       assert.equal(await connectionCount(server), 1);
     });
 
@@ -106,23 +69,23 @@ for (const [name, way] of Object.entries(ways)) {
 
     it('closes the sockets that a diagnostics channel has shown', async (t) => {
       const openSockets = new Set();
-      watchSockets(t, ({ socket }) => openSockets.add(socket.on('close', () => openSockets.delete(socket))));
+      watch(t, 'net.server.socket', ({ socket }) => openSockets.add(socket.on('close', () => openSockets.delete(socket))));
       (await open(t, way)).client.close();
       await until(() => openSockets.size === 0, 'the close of each socket');
     });
 
-    for (const [viewer, settingsFor] of Object.entries(viewers)) {
-      it(`keeps what ${viewer} has seen`, async (t) => {
-        const seen = [];
-        const { socket: { request } } = await open(t, way, settingsFor((object) => seen.push(object)));
-        assert.ok(seen[0] === request || seen[0] === request.socket);
-      });
-    }
+    it('keeps what a diagnostics channel has shown', async (t) => {
+      const shown = new WeakSet();
+      watch(t, 'net.server.socket', ({ socket }) => shown.add(socket));
+      watch(t, 'http.server.request.start', ({ request }) => shown.add(request));
+      const { request } = (await open(t, way)).socket;
+      assert.deepEqual([shown.has(request.socket), shown.has(request)], [true, !way.transports]);
+    });
+
+    it('lets the application delete its request', async (t) => {
+      const { socket, client } = await open(t, way);
+      delete socket.conn.request;
+      assert.deepEqual([typeof socket.request, await ask(client, 'echo', 1)], ['undefined', 1]);
+    });
   });
 }
-
-it('keeps the request that shouldUpgradeCallback has seen', async (t) => {
-  const seen = [];
-  const prepare = ({ server }) => { server.shouldUpgradeCallback = (request) => seen.push(request) > 0; };
-  assert.equal((await open(t, ways['a WebSocket'], { prepare })).socket.request, seen[0]);
-});

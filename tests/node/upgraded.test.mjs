@@ -352,6 +352,16 @@ describe('three workers', { concurrency: 2 }, () => {
     assert.equal(await client.ask('worker'), client.worker.pid);
   }
 
+  it('server.close() waits for a client whose request the application has deleted', staged(async (stage) => {
+    const app = await stage.app({ workers: 3 });
+    await each(app.workers,
+      (worker) => worker.run(({ io }) => void io.on('connection', ({ conn }) => delete conn.request)));
+    const client = await upgradedElsewhere(app);
+    await close(client.worker, 'server');
+    await assertReached(client, app.workers);
+    assert.equal(await isClosed(client.worker), false);
+  }));
+
   for (const [scheme, settings] of Object.entries({ HTTP: { workers: 3 }, HTTPS: { workers: 3, pem: String(pem) } })) {
     it(`server.close() waits for its own client, whichever worker has accepted it over ${scheme}`, staged(async (stage) => {
       const app = await stage.app(settings);

@@ -39,7 +39,6 @@ const classHooks = {
       return new Promise(() => {}); // Socket.IO handles no rejection here, and must not go on without a socket.
     });
   },
-  buildHandshake: ({ conn }, build) => (conn instanceof Connection ? conn.peeking(build) : build()),
   connect: (socket, connect) => {
     const mirror = mirrorOf(socket);
     if (!mirror) return connect();

@@ -5,7 +5,6 @@
 const { EventEmitter } = require('node:events');
 const http = require('node:http');
 const { unguarded } = require('./faults.cjs');
-const { isOwnMethod } = require('./filters.cjs');
 const { withCode } = require('./warnings.cjs');
 
 /**
@@ -25,12 +24,12 @@ const { withCode } = require('./warnings.cjs');
 const privateMembers = {
   Server: ['_adapter', '_nsps', '_parser', 'encoder', 'eio', 'httpServer', 'opts', 'parentNsps'],
   Namespace: ['_createSocket', '_doConnect', '_onServerSideEmit', 'run'],
-  Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'ack', 'acks', 'buildHandshake', 'emitReserved',
-    'emitUntyped', 'fns', 'notifyOutgoingListeners', 'onack', 'onevent', 'run'],
+  Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'ack', 'acks', 'emitReserved', 'emitUntyped', 'fns',
+    'notifyOutgoingListeners', 'onack', 'onevent', 'run'],
   Client: ['decoder', 'writeToEngine'],
   Adapter: ['apply', 'encoder'],
   BroadcastOperator: ['adapter', 'exceptRooms', 'flags', 'rooms'],
-  Engine: ['cleanup', 'clients', 'createTransport', 'init', 'middlewares', 'onWebSocket', 'opts', 'verify'],
+  Engine: ['cleanup', 'clients', 'createTransport', 'init', 'onWebSocket', 'opts', 'verify'],
 };
 
 /** @type {WeakMap<object, Release>} each inspected release, by the prototype of its servers */
@@ -171,7 +170,6 @@ function onConstruction(prototype, prepare) {
 /**
  * @typedef {object} ClassHooks The classes are shared with servers that do not run on gossamer.
  * @property {(nsp: Namespace, client: Client, auth: any, create: (auth: any) => Promise<Socket>) => Promise<Socket>} createSocket
- * @property {(socket: Socket, build: () => unknown) => unknown} buildHandshake
  * @property {(socket: Socket, connect: () => void) => void} connect
  * @property {(socket: Socket, reason: string) => void} beforeClose
  * @property {(socket: Socket) => void} beforeCleanup
@@ -197,8 +195,6 @@ function patchClasses({ prototypes }, hooks, workHooks) {
     if (args[0][uncheckedKey]) args[0].recovered = true;
     return run.apply(nsp, args);
   });
-  wrap(prototypes.Socket, 'buildHandshake', (socket, build, args) =>
-    hooks.buildHandshake(socket, () => build.apply(socket, args)));
   wrap(prototypes.Socket, '_onconnect', (socket, connect) => hooks.connect(socket, () => connect.call(socket)));
   /** @type {(name: string, hook: (socket: Socket, argument: any) => void) => void} */
   const before = (name, hook) => wrap(prototypes.Socket, name, (socket, original, args) => {
@@ -420,23 +416,6 @@ function patchEngine(engine, hooks) {
   engine.init();
 }
 
-/** These match the source text of what Node, Engine.IO and Socket.IO give to an HTTP server and to an upgrade's socket. */
-const ownListenerPatterns = [/\.destroyUpgrade\b/, /intercepting request for path/, /evs\[i\]\.call\(srv/,
-  /^\(\) => this\.emit\("close"\)$/, /^function\(\) \{\s+return this\.listenerCount\('upgrade'\) > 0;\s+\}$/];
-
-/**
- * True if an engine shows a handshake's request to no code of the application. CORS with fixed options shows only the origin.
- * @param {Engine} engine
- * @param {Function[]} listeners are those that have got the request, or that watch its socket
- */
-function hidesRequests(engine, listeners) {
-  const { allowRequest, cors } = engine.opts;
-  return !allowRequest && Reflect.get(engine, 'middlewares').length === (cors && typeof cors !== 'function' ? 1 : 0)
-    && engine.listenerCount('headers') + engine.listenerCount('initial_headers') === 0
-    && ['generateId', 'handleRequest', 'handleUpgrade'].every((name) => !Object.hasOwn(engine, name) && isOwnMethod(engine, name))
-    && listeners.every((listener) => ownListenerPatterns.some((pattern) => pattern.test(String(listener))));
-}
-
 /**
  * @param {Engine} engine
  * @returns {any} the prototype of Engine.IO's own sessions, or nothing in a bundle
@@ -522,8 +501,8 @@ const deliverAck = (socket, packet) => socket.onack(packet);
 
 module.exports = {
   abandonSocket, awaitedAckIdsOf, canPatch, closeMovedSocket, closeSocket, decodePacket, decoderOf, deliverAck, deliverPacket,
-  emitServerEvent, hasDynamicNamespaces, hidesRequests, httpServerOf, inspect, isDynamic, namespacesOf, nextAckIdOf,
-  notifyOutgoing, onConstruction, patchClasses, patchEngine, patchForAffinity, reportError, requireMiddleware, runningSession,
-  sendPacket, sessionOf, sessionPrototypeOf, setAdapterClass, skipAckIds, stopConnectTimeout, transportPrototypeOf,
-  watchRecoveryOptions, webSocketClassOf, wrap, writeFrames,
+  emitServerEvent, hasDynamicNamespaces, httpServerOf, inspect, isDynamic, namespacesOf, nextAckIdOf, notifyOutgoing,
+  onConstruction, patchClasses, patchEngine, patchForAffinity, reportError, requireMiddleware, runningSession, sendPacket,
+  sessionOf, sessionPrototypeOf, setAdapterClass, skipAckIds, stopConnectTimeout, transportPrototypeOf, watchRecoveryOptions,
+  webSocketClassOf, wrap, writeFrames,
 };

@@ -3,8 +3,6 @@
 //
 // The socket keeps all of Node's own code, and gets a stand-in for its handle. If another worker has accepted the WebSocket, the
 // connection moves: its socket closes there, and a new one appears in the HTTP server of the worker that has the session.
-//
-// While the application has not seen a socket, only its handle is kept; see kept_request.cjs.
 'use strict';
 const http = require('node:http');
 const { Socket } = require('node:net');
@@ -29,42 +27,15 @@ class StandInHandle {
   writeQueueSize = 0;
   /** @type {Connection | undefined} */
   conn;
-  /** True while the server counts this connection, although it has no socket. */
-  isCounted = false;
-  /** @type {Accepted | undefined} */
-  #socket;
-  /** @type {any} */
-  #server;
   #requestBytes;
   #local;
   #remote;
 
   /** @param {Socket} source the socket whose addresses this handle reports */
   constructor(source) {
-    this.#server = Reflect.get(source, 'server');
     this.#requestBytes = source.bytesRead;
     this.#local = source.address?.();
     this.#remote = { address: source.remoteAddress, family: source.remoteFamily, port: source.remotePort };
-  }
-
-  /** Makes a socket for a handle that has none. It is destroyed if it has no open session. */
-  get socket() {
-    if (this.#socket) return this.#socket;
-    const { noDelay, keepAlive } = this.#server; // A socket ignores a call that asks for the setting which it believes it has.
-    const socket = (this.#socket = /** @type {Accepted} */ (new Socket({ allowHalfOpen: true, noDelay, keepAlive })));
-    Object.assign(socket, standInMethods, { _handle: this, server: this.#server, _server: this.isCounted ? this.#server : null });
-    this.isCounted = false;
-    socket.on('error', () => {});
-    if (socket.remoteAddress) socket.address(); // Node remembers the addresses beyond the close only once they have been read.
-    if (this.conn) this.conn.hold(socket);
-    else socket.destroy();
-    return socket;
-  }
-
-  /** Lets the server finish its close, unless a socket has been made that does so. */
-  uncount() {
-    if (this.isCounted) countDown(this.#server);
-    this.isCounted = false;
   }
 
   get bytesRead() {
@@ -186,14 +157,9 @@ function markAnswered(socket) {
 /**
  * @param {Accepted} socket
  * @param {Connection} conn
- * @param {boolean} isUnseen lets the socket go, if it has a stand-in for its handle
  */
-function tie(socket, conn, isUnseen) {
-  const { _handle: handle } = socket;
-  if (handle instanceof StandInHandle) {
-    handle.conn = conn;
-    if (isUnseen && socket._server) return conn.holdHandle(Object.assign(handle, { isCounted: true }));
-  }
+function tie(socket, conn) {
+  if (socket._handle instanceof StandInHandle) socket._handle.conn = conn;
   watchTraffic(socket);
   conn.hold(socket);
 }
@@ -206,13 +172,17 @@ let serverListeners;
  * @param {Connection} conn
  */
 function adopt(conn) {
-  const requestSocket = /** @type {Accepted} */ (conn.peekRequest()?.socket);
-  const server = requestSocket?.server;
+  const { httpServer: server } = conn;
   if (typeof server?._connections !== 'number') return;
-  const handle = Object.assign(new StandInHandle(requestSocket), { conn, isCounted: true });
+  const { noDelay, keepAlive } = server; // A socket ignores a call that asks for the setting which it believes it has.
+  const socket = /** @type {Accepted} */ (new Socket({ allowHalfOpen: true, noDelay, keepAlive }));
+  const requestSocket = /** @type {Accepted} */ (conn.request?.socket ?? new Socket());
+  Object.assign(socket, standInMethods)._handle = new StandInHandle(requestSocket);
+  socket.server = socket._server = server;
   server._connections++;
-  conn.holdHandle(handle);
-  if (requestSocket.encrypted || server.listenerCount('connection') > 1) announce(server, handle.socket, requestSocket.encrypted);
+  socket.on('error', () => {});
+  tie(socket, conn);
+  announce(server, socket, requestSocket.encrypted);
 }
 
 /**
@@ -242,11 +212,6 @@ function uncount(socket) {
   const { _server: server } = tcpSocket;
   if (!server) return;
   tcpSocket._server = null;
-  countDown(server);
-}
-
-/** @param {any} server */
-function countDown(server) {
   server._connections--;
   server._emitCloseIfDrained();
 }
@@ -261,11 +226,4 @@ function endStandIn(socket) {
   socket.end().resume();
 }
 
-exports.StandInHandle = StandInHandle;
-exports.adopt = adopt;
-exports.announce = announce;
-exports.endStandIn = endStandIn;
-exports.markAnswered = markAnswered;
-exports.replaceHandle = replaceHandle;
-exports.tie = tie;
-exports.uncount = uncount;
+module.exports = { adopt, announce, endStandIn, markAnswered, replaceHandle, tie, uncount };

@@ -6,13 +6,12 @@
 const { randomUUID } = require('node:crypto');
 const { EventEmitter } = require('node:events');
 const { setImmediate } = require('node:timers');
-const { StandInHandle, endStandIn } = require('./accepted.cjs');
+const { endStandIn } = require('./accepted.cjs');
 const { guard, throwForeign, unguarded } = require('../base/faults.cjs');
 const { checkClasses, watchAbsent, watchMethod, watchUnused } = require('../base/filters.cjs');
 const { awaitedAckIdsOf, sessionPrototypeOf } = require('../base/internals.cjs');
 const { asList } = require('../child/fields.cjs');
 const { queryKinds, reasons } = require('../child/messages.cjs');
-const { RequestRecord, isUnseen, isUsual } = require('./kept_request.cjs');
 const { Output } = require('./output.cjs');
 const { Transport } = require('./transport.cjs');
 const { transportClassesOf, wrapsOnPacket } = require('./transport_classes.cjs');
@@ -87,6 +86,8 @@ class Connection extends EventEmitter {
   /** @type {import('../base/internals.cjs').Client} Socket.IO's client, from the session's first socket on */
   // @ts-expect-error: `Integration.createSocket` sets it, and JSDoc cannot declare a later assignment.
   client;
+  /** @type {import('node:net').Socket | undefined} stands for the session's WebSocket in the HTTP server */
+  accepted;
   /** @type {import('node:async_hooks').AsyncResource | undefined} the async context of the POST whose packets are arriving */
   context;
   /** @type {string | undefined} why this process has aborted one of the session's requests */
@@ -101,13 +102,6 @@ class Connection extends EventEmitter {
   router;
   /** @type {import('../process/work.cjs').Work | null} what the application has begun for this client */
   work = null;
-  /** @type {import('node:net').Socket | StandInHandle | undefined} */
-  #accepted;
-  /** @type {Handshake['request'] | RequestRecord} */
-  #request;
-  /** True while a record may take the place of a polling handshake's request. */
-  #isRequestUnseen;
-  #isPeeking = false;
   #number;
   /** The session's key in `engine.clients`. Requests with a guest's id are for another worker, and must not find the guest. */
   #clientKey;
@@ -146,8 +140,9 @@ class Connection extends EventEmitter {
     this.id = id ?? sessionId;
     this.#clientKey = isGuest ? randomUUID() : this.id;
     this.server = engine;
-    this.#request = request;
-    this.#isRequestUnseen = !this.#isWebSocket && isUnseen(engine, request);
+    /** The application may discard this to save memory. */
+    this.request = request;
+    this.httpServer = /** @type {import('./accepted.cjs').Accepted} */ (request.socket)?.server;
     this.protocol = request._query.EIO === '4' ? 4 : 3;
     this.remoteAddress = address || undefined;
   }
@@ -158,49 +153,6 @@ class Connection extends EventEmitter {
 
   get isPolling() {
     return !this.#isWebSocket;
-  }
-
-  /** @type {Handshake['request']} */
-  get request() {
-    if (!this.#isPeeking) this.request = this.#request instanceof RequestRecord ? this.#request.toRequest() : this.#request;
-    return /** @type {Handshake['request']} */ (this.#request);
-  }
-
-  set request(request) {
-    this.#request = request;
-    this.#isRequestUnseen = false;
-  }
-
-  /** Returns the request or its record, which the application must not get. */
-  peekRequest() {
-    return this.#request;
-  }
-
-  /** @type {(read: () => unknown) => unknown} While `read` runs, `request` is only a peek. */
-  peeking(read) {
-    this.#isPeeking = true;
-    try {
-      return read();
-    } finally {
-      this.#isPeeking = false;
-    }
-  }
-
-  /** The connection of a polling handshake serves further requests, so its record has to wait for its close. */
-  #recordRequestIfClosed() {
-    if (!this.#isRequestUnseen || this.#request instanceof RequestRecord || !this.#request.socket.destroyed) return;
-    this.#isRequestUnseen = false;
-    const { socket } = this.#request;
-    if (isUsual(socket)) this.#request = new RequestRecord(this.#request, new StandInHandle(socket));
-  }
-
-  /** Stands for the session's WebSocket in the HTTP server. */
-  get accepted() {
-    return this.#accepted instanceof StandInHandle ? this.#accepted.socket : this.#accepted;
-  }
-
-  get hasAccepted() {
-    return this.#accepted !== undefined;
   }
 
   get transport() {
@@ -240,33 +192,20 @@ class Connection extends EventEmitter {
    * @param {import('node:net').Socket} accepted
    */
   hold(accepted) {
-    if (this.#accepted === Reflect.get(accepted, '_handle')) this.#accepted = undefined;
-    if (this.readyState !== 'open' || (this.#isWebSocket && this.#accepted)) {
+    if (this.readyState !== 'open' || (this.#isWebSocket && this.accepted)) {
       accepted.destroy();
       return;
     }
     this.accepted?.destroy();
-    this.#accepted = accepted;
+    this.accepted = accepted;
     const onEnd = () => guard(this, () => {
-      if (this.#accepted !== accepted) return;
+      if (this.accepted !== accepted) return;
       if (this.#isWebSocket) return this.end('transport close');
-      this.#accepted = undefined; // The upgrade has failed, and the client goes on polling.
+      this.accepted = undefined; // The upgrade has failed, and the client goes on polling.
       endStandIn(accepted);
     });
     accepted.on('close', onEnd).on('finish', onEnd);
     if (accepted.destroyed || accepted.writableFinished) process.nextTick(onEnd);
-  }
-
-  /**
-   * Like `hold`, for a WebSocket that has no socket until the application asks for one.
-   * @param {StandInHandle} handle
-   */
-  holdHandle(handle) {
-    if (this.readyState !== 'open' || (this.#isWebSocket && this.#accepted)) return handle.uncount();
-    this.accepted?.destroy();
-    this.#accepted = handle;
-    const request = /** @type {Handshake['request'] & { socket: { _handle?: unknown } }} */ (this.#request);
-    if (this.#isWebSocket && request?.socket?._handle === handle) this.#request = new RequestRecord(request, handle);
   }
 
   // -- tapping --
@@ -495,7 +434,6 @@ class Connection extends EventEmitter {
     else this.#heartbeatCount++;
     this.onTraffic?.();
     this.checkFilters();
-    this.#recordRequestIfClosed();
     if (!isPong) {
       this.emit('packetCreate', { type: 'ping', options: { compress: true } });
       return;
@@ -516,7 +454,6 @@ class Connection extends EventEmitter {
     this.#isWebSocket = this.upgraded = true;
     this.#transport = transport;
     this.emit('upgrade', transport);
-    this.#recordRequestIfClosed();
   }
 
   // -- the end --
@@ -593,9 +530,7 @@ class Connection extends EventEmitter {
     this.readyState = 'closed';
     if (this.server.clients[this.#clientKey] === this) delete this.server.clients[this.#clientKey];
     if (this.#isCounted) this.server.clientsCount--;
-    const accepted = this.#accepted;
-    if (accepted instanceof StandInHandle) process.nextTick(() => accepted.uncount());
-    else if (accepted) guard(this, () => endStandIn(accepted));
+    guard(this, () => this.accepted && endStandIn(this.accepted));
     this.emit('close', reason, description);
     unguarded(() => this.#transport?.emit('close'));
   }

@@ -10,7 +10,6 @@ const { markAnswered, replaceHandle, tie, uncount } = require('./accepted.cjs');
 const { onFault } = require('../base/faults.cjs');
 const { sessionOf } = require('../base/internals.cjs');
 const { encodeUpgrade } = require('../child/to_child.cjs');
-const { isUnseen } = require('./kept_request.cjs');
 const { Pipe } = require('./piped.cjs');
 const { sendPair } = require('../child/program.cjs');
 const { headersOf, targetOf, upgradeHeaders } = require('./request_head.cjs');
@@ -132,12 +131,11 @@ class Upgrades {
   pass(child, handshake, socket, head, responseLines) {
     const { engine, request: { _query: { sid } } } = handshake;
     const isPlain = hasDescriptor(socket);
-    const isHidden = isPlain && isUnseen(engine, handshake.request);
     const existingConn = sessionOf(engine, sid);
     let conn = existingConn;
     const session = sid ? 0 : child.expectSession(handshake, (newConn) => {
       conn = newConn;
-      tie(socket, newConn, isHidden);
+      tie(socket, newConn);
     }, () => {
       if (isPlain) socket.destroy();
     });
@@ -150,7 +148,7 @@ class Upgrades {
         return;
       }
       if (isPlain) replaceHandle(socket);
-      if (existingConn) tie(socket, existingConn, isHidden);
+      if (existingConn) tie(socket, existingConn);
       if (!isPlain || session || existingConn) return;
       this.#relayStandIn?.destroy();
       this.#relayStandIn = socket.on('finish', () => socket.destroy());

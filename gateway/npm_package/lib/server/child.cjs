@@ -405,7 +405,7 @@ class Child {
 
   /** @param {Connection} conn */
   onUpgrade(conn) {
-    if (!conn.hasAccepted) adopt(conn);
+    if (!conn.accepted) adopt(conn);
     conn.onUpgrade();
   }
 
