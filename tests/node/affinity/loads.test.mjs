@@ -176,6 +176,23 @@ for (const [place, layout] of costlyLayouts) {
       }
     }));
 
+    it('events that wait for their key outlast their client', alone(settings, async (arena, front, holder) => {
+      for (const leave of [(socket) => socket.disconnect(), (socket) => socket.io.engine.close()]) {
+        for (const worker of [holder, front]) {
+          const key = storedKey('stored');
+          const { socket } = await arena.connect(worker);
+          await controlLoads(arena, key);
+          const claimed = claim(holder, key);
+          await atGate(holder, key);
+          leave(socket.emit('play', key, 'first').emit('play', key, 'last'));
+          await waitFor(() => socket.io.engine.readyState === 'closed', 'the close');
+          await barrier(arena.workers, []);
+          await Promise.all([arena.openGate(key), claimed]);
+          await waitFor(async () => (await movesAt(arena, front, key)).join() === 'stored,first,last', 'the moves');
+        }
+      }
+    }));
+
     it('a load that ends too late closes its key\'s clients', alone({ ...settings, count: 1 }, async (arena, worker) => {
       const key = storedKey('stored');
       await Promise.all([controlLoads(arena, key), recordWarnings(worker)]);
