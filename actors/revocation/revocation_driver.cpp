@@ -133,13 +133,17 @@ void revocation_driver::await_list(std::function<void()> done) {
   done();
 }
 
-// An outage of the store does not keep a node unready, because the rest of its work goes on.
 bool revocation_driver::is_fetching(bool is_alone) const {
   const bool is_store_up = store_ != nullptr && store_->sessions.status().is_up;
   const std::lock_guard lock(mutex_);
   if (core_.is_current()) return false;
   return (!is_alone && core_.is_pulling()) || is_store_up ||
          (store_ != nullptr && !has_sync_failed_);
+}
+
+bool revocation_driver::awaits_store() const {
+  const std::lock_guard lock(mutex_);
+  return store_ != nullptr && !core_.is_current();
 }
 
 void revocation_driver::add_handler(user_handler handler) {

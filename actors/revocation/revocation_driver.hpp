@@ -79,6 +79,8 @@ class revocation_driver final : public node::service_driver {
   void await_list(std::function<void()> done);
   /// Returns true while the list is not current, but a peer or a store that works has more of it.
   [[nodiscard]] bool is_fetching(bool is_alone) const;
+  /// Returns true while the list is not current, and a store has more of it.
+  [[nodiscard]] bool awaits_store() const;
   void add_handler(user_handler handler);
   [[nodiscard]] std::size_t size() const;
 

@@ -16,7 +16,7 @@ namespace gossamer::ops {
 std::string service_notices::next(const process_state& state) {
   std::string text;
   if (state.stopping && !std::exchange(was_stopping_, true)) text += "STOPPING=1\n";
-  if ((state.not_ready.empty() || state.awaits_members) && !std::exchange(was_ready_, true))
+  if ((state.not_ready.empty() || state.may_start_unready) && !std::exchange(was_ready_, true))
     text += "READY=1\n";
   if (state.awaits_copies && !was_ready_) text += start_extension_notice();
   if (state.has_lost_copies) text += "X_GOSSAMER_LOST=1\n";

@@ -24,8 +24,9 @@ struct process_state {
   std::size_t clients = 0;
   std::size_t rooms = 0;
   std::size_t members = 0;  // The cluster's members, including this node. 0 without a cluster.
-  /// True if the server is unready only until other nodes start, which may in turn wait for it.
-  bool awaits_members = false;
+  /// True if the server is unready only until other nodes or services start, which may in turn wait
+  /// for it.
+  bool may_start_unready = false;
   bool awaits_copies = false;
   bool has_lost_copies = false;
 };

@@ -51,10 +51,12 @@ bool readiness::awaits_hosts(const node::cluster_view* view) const {
          cluster_.is_fenced();
 }
 
-bool readiness::awaits_members() const {
+bool readiness::may_start_unready() const {
   const auto view = cluster_.view();
-  return view != nullptr && (view->is_below_minimum() || awaits_hosts(view.get())) &&
-         own_obstacle().empty() && !node::is_replacement(view->members.front().record.metadata);
+  if (!own_obstacle().empty()) return false;
+  if (view != nullptr && node::is_replacement(view->members.front().record.metadata)) return false;
+  return (view != nullptr && view->is_below_minimum()) || awaits_hosts(view.get()) ||
+         not_ready().starts_with(admission_reason);
 }
 
 std::string readiness::own_obstacle() const {

@@ -35,9 +35,11 @@ class readiness {
         store_obstacle_(std::move(store_obstacle)) {}
 
   /// Returns what a starting server still lacks, or an empty text. `is_alone` says that it has no
-  /// peers. A text that begins with `copies_reason` makes a supervisor wait longer.
+  /// peers. A text that begins with `copies_reason` makes a supervisor wait longer, and one that
+  /// begins with `admission_reason` lets the start end; see `may_start_unready`.
   using start_wait = std::function<std::string(bool is_alone)>;
   static constexpr std::string_view copies_reason = "the node receives its copies";
+  static constexpr std::string_view admission_reason = "the node cannot check its users";
   /// Keeps the server unready until the wait is over, unless it has been ready before.
   void wait_at_start(start_wait wait);
 
@@ -55,10 +57,10 @@ class readiness {
   /// Returns the reason why new clients should go to another server, or an empty text if this
   /// server is ready.
   [[nodiscard]] std::string not_ready() const;
-  /// True if the server is unready only because of `cluster_options::members_min`, or because it is
-  /// fenced on a smaller side. It is false for a node that replaces another node, because a rolling
-  /// restart must not go on with a node that stays unready.
-  [[nodiscard]] bool awaits_members() const;
+  /// True if the server is unready only because of `cluster_options::members_min`, because it is
+  /// fenced on a smaller side, or for the `admission_reason`. It is false for a node that replaces
+  /// another node, because a rolling restart must not go on with a node that stays unready.
+  [[nodiscard]] bool may_start_unready() const;
 
   /// True if the server is unready only because its copies of the cluster's state are still
   /// arriving.

@@ -98,9 +98,12 @@ task<outcome<T>> covered_at(revocation_driver_ptr driver, std::string user, revo
 
 detail::readiness::start_wait list_wait(revocation_driver_ptr driver) {
   return [driver = std::move(driver)](bool is_alone) {
-    if (!driver->is_fetching(is_alone)) return std::string();
-    return fmt::format("{}: it has {} {} so far", detail::readiness::copies_reason, driver->size(),
-                       driver->kind.content);
+    if (driver->is_fetching(is_alone))
+      return fmt::format("{}: it has {} {} so far", detail::readiness::copies_reason,
+                         driver->size(), driver->kind.content);
+    if (!driver->awaits_store()) return std::string();
+    return fmt::format("{}: the store with the {} does not answer",
+                       detail::readiness::admission_reason, driver->kind.content);
   };
 }
 

@@ -32,7 +32,7 @@ ops::process_state supervisor_notifier::process_state() const {
   state.rooms = counts.rooms;
   if (const auto view = cluster_.view())
     state.members = living_members(*view, [](const auto&) { return true; });
-  state.awaits_members = ready_.awaits_members();
+  state.may_start_unready = ready_.may_start_unready();
   state.awaits_copies = ready_.awaits_copies();
   state.has_lost_copies = has_lost_copies_;
   return state;

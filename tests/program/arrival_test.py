@@ -67,20 +67,23 @@ class Issuer(http.server.BaseHTTPRequestHandler):
 
 
 class Keys(BackendCase):
-    def test_a_roll_waits_for_the_keys_of_the_issuer(self):
+    def test_readiness_and_a_roll_wait_for_the_keys_of_the_issuer(self):
         issuer = self.enterContext(http.server.HTTPServer(('127.0.0.1', 0), Issuer))
-        issuer.status = 200
+        issuer.status = 503
         threading.Thread(target=issuer.serve_forever, daemon=True).start()
         self.addCleanup(issuer.shutdown)
         url, port = f'http://127.0.0.1:{issuer.server_port}/', free_ports(8)
         command = [path(), 'cluster', '--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--ops-port={port + 1}',
                    f'--cluster-port={port + 4}', '--', *FLAGS, f'--auth-jwks={url}', f'--auth-issuer={url}', '--auth-audience=a']
         host = self.enterContext(Process(command, {'XDG_RUNTIME_DIR': str(self.folder)}))
-        wait_until(lambda: get(port + 1, '/readyz')[0] == 200)
         host.prints('is up')
+        self.assertEqual(get(port + 1, '/readyz')[0], 503)
+        issuer.status = 200
+        wait_until(lambda: get(port + 1, '/readyz')[0] == 200)
         issuer.status = 503
+        failure_count = host.output().count('auth_jwks not loaded')
         host.send(signal.SIGHUP)
-        host.wait_for(lambda: host.output().count('auth_jwks not loaded') >= 2, 'second attempt')
+        host.wait_for(lambda: host.output().count('auth_jwks not loaded') >= failure_count + 2, 'second attempt')
         self.assertNotIn('stopped clean', host.output())
         issuer.status = 200
         host.prints('stopped clean=true')

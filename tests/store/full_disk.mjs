@@ -4,8 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { until } from '../clients/lib/server.mjs';
 import {
-  ask, call, entry, fill, hears, key, killAll, read, reader, refusal, room, startDocuments, startNode, succeedsSoon, unlimited,
-  visitor,
+  ask, call, entry, fill, hears, key, killAll, read, reader, refusal, room, startDocuments, startNode, startUnready, succeedsSoon,
+  unlimited, visitor,
 } from './lib/calls.mjs';
 import { ownPostgres, PostgresDatabase, SqliteDatabase } from './lib/databases.mjs';
 import { plain, runDeclared } from './lib/runner.mjs';
@@ -65,9 +65,9 @@ for (const spare_kib of [0, 4, 16, 48]) {
     const disk = mountDisk(stage);
     const database = new SqliteDatabase(stage, `${disk}/store.db`);
     const free = fillDisk(disk, spare_kib * 1024);
-    await (await startNode(stage, database)).says(/disk is full/);
+    await (await startUnready(stage, database)).says(/disk is full/);
     await killAll(stage);
-    const node = await startNode(stage, database);
+    const node = await startUnready(stage, database);
     assert.match((await call(node, 'publish', entry(room, 0))).error.message, /full/);
     free();
     await succeedsSoon(node, 'publish', entry(room, 1));
@@ -79,7 +79,7 @@ for (const spare_kib of [0, 4, 16, 48]) {
 for (const spareCount of [0, 1, 2]) {
   plain('extended', `sqlite: a first start with room for ${spareCount} files waits for more`, async (stage) => {
     const disk = mountDisk(stage, 1 + spareCount);
-    const node = await startNode(stage, new SqliteDatabase(stage, `${disk}/store.db`));
+    const node = await startUnready(stage, new SqliteDatabase(stage, `${disk}/store.db`));
     await node.says(/disk is full.*No space left/);
     execFileSync('mount', ['--options-mode=ignore', '-o', 'remount,nr_inodes=10', disk]);
     await succeedsSoon(node, 'publish', entry(room, 0));

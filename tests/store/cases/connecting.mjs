@@ -6,7 +6,7 @@ import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
 import { Process } from '../../lib/launcher.mjs';
 import {
-  entry, key, optionsFor, publish, publishMany, range, read, room, startNode, succeedsSoon,
+  awaitsStore, entry, key, optionsFor, publish, publishMany, range, read, room, startNode, succeedsSoon,
 } from '../lib/calls.mjs';
 import { ownPostgres } from '../lib/databases.mjs';
 import { poolerTls, Relay, startPgBouncer } from '../lib/proxies.mjs';
@@ -104,8 +104,7 @@ postgres('extended', 'a start ends at a key file that others can read', async (s
 });
 
 async function startWaiting(stage, url, cause) {
-  const node = await launch(stage, url);
-  await node.ready();
+  const node = await awaitsStore(await launch(stage, url));
   await node.says(new RegExp(`warn.*${cause}`, 'i'));
   assert.equal(await node.metric('store_up'), 0);
   return node;

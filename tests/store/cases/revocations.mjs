@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { now, sign } from '../../backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
-  accessOf, awkwardTexts, ban, bar, killAll, optionsFor, range, reaches, startNode, startNodes, succeeds, succeedsSoon,
+  accessOf, awkwardTexts, ban, bar, killAll, optionsFor, range, reaches, startNode, startNodes, startUnready, succeeds,
+  succeedsSoon,
 } from '../lib/calls.mjs';
 import { Relay } from '../lib/proxies.mjs';
 import { both, postgres } from '../lib/runner.mjs';
@@ -57,17 +58,19 @@ both('long', 'a starting node has all of 20,000 bars before it admits a user', a
   await reaches(node, 'revoked_rooms', 20_000);
 });
 
-postgres('extended', 'a starting node admits no user until it has the list from a peer or the store', async (stage, database) => {
+postgres('extended', 'a node is unready and admits no user until a peer or the store gives it the list', async (stage, database) => {
   const relay = await Relay.start(stage, database);
   await succeeds(await startNode(stage, database), ...ban('banned'));
   relay.refuse();
   assert.deepEqual(await accessOf(stage, await startNode(stage, relay), ['banned', 'other']), ['token_revoked', 'admitted']);
   await killAll(stage);
-  const nodes = await startNodes(stage, relay, 2); // A peer that has no list itself must not count.
+  // A peer that has no list itself must not count.
+  const nodes = [await startUnready(stage, relay), await startUnready(stage, relay)];
   await Promise.all(nodes.map(async (node) => {
     assert.notEqual(await stage.attempt(node, { token: await sign({ sub: 'banned' }) }), true);
   }));
   relay.heal();
-  await reaches(nodes[0], 'revoked_users', 1);
+  await stage.formed();
+  assert.equal(await nodes[0].metric('revoked_users'), 1);
   assert.deepEqual(await accessOf(stage, nodes[0], ['banned', 'other']), ['token_revoked', 'admitted']);
 });

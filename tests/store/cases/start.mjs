@@ -4,7 +4,8 @@ import fs from 'node:fs';
 import { unique } from '../../clients/lib/server.mjs';
 import { get } from '../../lib/launcher.mjs';
 import {
-  entry, failsInTime, key, killAll, optionsFor, publish, read, refusesToStart, room, startNode, stopAll, succeedsSoon,
+  entry, failsInTime, key, killAll, optionsFor, publish, read, refusesToStart, room, startNode, startUnready, stopAll,
+  succeedsSoon,
 } from '../lib/calls.mjs';
 import { SqliteDatabase } from '../lib/databases.mjs';
 import { Relay } from '../lib/proxies.mjs';
@@ -97,10 +98,11 @@ plain('default', 'sqlite: an ambiguous path is refused with both readings, unles
 });
 
 async function startsAndWarns(stage, database, warning, mend) {
-  const node = await startNode(stage, database);
+  const node = await startUnready(stage, database);
   await node.says(warning);
   assert.equal(await node.metric('store_up'), 0);
   await mend();
+  await node.ready();
   await succeedsSoon(node, 'publish', entry(room, 0), key('k'));
   assert.deepEqual(await read(node, room), [0]);
 }

@@ -18,18 +18,30 @@ export const optionsFor = ({ url }, more) => ({
 export const unlimited = { history_size: 0, history_age: 0 };
 
 const living = (stage) => stage.nodes.filter((node) => node.alive());
+const seedsOf = (stage) => living(stage).map((node) => `127.0.0.1:${node.cluster_port}`).join(',');
 
 /** Starts further nodes with this environment. They join those that run, or else found a cluster. */
 async function addNodes(stage, count, env) {
-  const seeds = () => living(stage).map((node) => `127.0.0.1:${node.cluster_port}`).join(',');
   const nodes = [];
-  while (nodes.length < count) nodes.push(await stage.node({ GOSSAMER_CLUSTER_JOIN: seeds(), ...env }));
+  while (nodes.length < count) nodes.push(await stage.node({ GOSSAMER_CLUSTER_JOIN: seedsOf(stage), ...env }));
   if (living(stage).length > 1) await stage.formed();
   return nodes;
 }
 
 export const startNodes = (stage, database, count, more) => addNodes(stage, count, variables(optionsFor(database, more)));
 export const startNode = async (stage, database, more) => (await startNodes(stage, database, 1, more))[0];
+
+/** Waits until a starting node says that it is unready because only the store has the revocations. */
+export async function awaitsStore(node) {
+  const hasReason = ({ status, body }) => status === 503 && /cannot check its users: the store/.test(body);
+  await node.waitFor(async () => hasReason(await node.readiness()), 'the wait for the store');
+  return node;
+}
+
+/** Starts a node whose store does not answer, and whose peers, if it has any, lack the revocations too. */
+export const startUnready = async (stage, database) =>
+  awaitsStore(await stage.launch({ GOSSAMER_CLUSTER_JOIN: seedsOf(stage), ...variables(optionsFor(database)) }));
+
 export const startChats = (stage, { url }, count) =>
   addNodes(stage, count, variables({ app: 'chat', store: url, auth_secret: undefined, api_key: undefined }));
 
