@@ -117,9 +117,12 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
   roster.domain = domain_of(core_.self());
   roster.has_quorum = has_quorum_;
   roster.is_provider = own_services_.at(name).is_listed;
+  // Without a majority, the members that seem to have ended may be behind a rejecting firewall.
+  const bool trusts_ends = core_.votes().result().may_take();
   const auto note_held = [&](const membership::member* member) {
     roster.has_held = true;
-    roster.has_silent |= member != nullptr && !member->record.leaving && !core_.has_ended(*member);
+    roster.has_silent |=
+        member != nullptr && !member->record.leaving && !(trusts_ends && core_.has_ended(*member));
   };
   for (const node_id& id : core_.taken_over()) note_held(core_.swim().find(id));
   std::ranges::set_difference(absent_, core_.taken_over(), std::back_inserter(roster.given_up));

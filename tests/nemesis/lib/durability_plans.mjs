@@ -127,7 +127,7 @@ export const durabilityPlans = {
     }));
   },
 
-  /** Membership takes `n2` for crashed. The votes tell the last node otherwise, but only for its entities. */
+  /** Membership takes `n2` for crashed. The votes tell the last node otherwise. */
   async rejected_stop(trial) {
     const stopped = [...seeds, 'n3'];
     await trial.begin([...three, 'n3']);
@@ -135,9 +135,7 @@ export const durabilityPlans = {
       await trial.together(stopped);
       for (const slot of stopped) await trial.stop(slot);
     }).then(() => trial.start(...stopped)));
-    assertLossesReported(trial, ['copied', 'memory']);
-    const warnings = new Timeline(trial.history).logged('backend', /stops as the last one/, 0, Infinity);
-    assert.equal(warnings.length, 1, 'the warnings of the backend');
+    assertLossesReported(trial, ['backend', 'copied', 'memory']);
   },
 
   async lone_stop(trial) {
