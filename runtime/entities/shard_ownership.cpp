@@ -99,7 +99,7 @@ void shard_ownership::forget(const node_id& peer_id) {
 // Gives up the open round of claims, and begins another. A pull that was sent stays open, because
 // its entities may be on the way.
 void shard_ownership::start_again(time_point now) {
-  is_round_open_ = false;
+  open_claim_.reset();
   for (shard_state& state : shards_) {
     state.is_settled = state.is_claimed = state.may_serve = false;
     state.holders.resize(state.is_pulled ? 1 : 0);
@@ -110,14 +110,12 @@ void shard_ownership::start_again(time_point now) {
 
 // -- claiming -------------------------------------------------------------------------------------
 
+// An open round keeps its number, because a new one would ignore the answers on a slow link.
 void shard_ownership::tick(time_point now) {
   if (now < claim_at_) return;
-  for (shard_state& state : shards_) {
-    if (!std::exchange(state.is_claimed, false)) continue;
-    state.holders.clear();
-    state.may_serve = false;
-  }
-  claim(now);
+  if (!open_claim_) return claim(now);
+  for (const node_id& id : unanswered_) driver_.send(id, *open_claim_);
+  claim_at_ = now + claim_interval;
 }
 
 // A node sends a claim even if it has no shard to claim, because the answers tell it where the
@@ -136,8 +134,8 @@ void shard_ownership::claim(time_point now) {
   const auto providers = other_providers();
   unanswered_ = {providers.begin(), providers.end()};
   for (const node_id& id : providers) driver_.send(id, message);
-  is_round_open_ = true;
-  claim_at_ = now + round_time_max;
+  open_claim_ = std::move(message);
+  claim_at_ = now + claim_interval;
   if (providers.empty()) end_round(now);
 }
 
@@ -170,7 +168,7 @@ void shard_ownership::answer_caller(const node_id& caller, std::uint64_t digest)
 }
 
 void shard_ownership::on(const node_id& sender, const claim_answer& message, time_point now) {
-  if (!is_round_open_ || message.round != round_ || unanswered_.erase(sender) == 0) return;
+  if (!open_claim_ || message.round != round_ || unanswered_.erase(sender) == 0) return;
   note_term(message.clock);
   for (const shard_index i : message.held) {
     if (shards_[i].is_claimed) shards_[i].holders.push_back(sender);
@@ -183,7 +181,7 @@ void shard_ownership::on(const node_id& sender, const claim_answer& message, tim
 
 // Runs when all peers have answered the claim.
 void shard_ownership::end_round(time_point now) {
-  is_round_open_ = false;
+  open_claim_.reset();
   claim_at_ = time_point::max();
   bool may_be_held_twice = false;
   for (shard_state& state : shards_) {
@@ -223,8 +221,8 @@ void shard_ownership::advance(time_point now) {
       state.has_lapsed = false;
       state.term = clock_;
       served.shards.push_back({static_cast<shard_index>(i), state.term});
-    } else if (state.owner == roster_.self && !state.is_settled && !is_round_open_) {
-      claim_at_ = std::min(claim_at_, now + (is_barred() ? round_time_max : retry_pause));
+    } else if (state.owner == roster_.self && !state.is_settled && !open_claim_) {
+      claim_at_ = std::min(claim_at_, now + (is_barred() ? claim_interval : retry_pause));
     }
   }
   if (served.shards.empty()) return;

@@ -54,7 +54,8 @@ class shard_ownership {
  public:
   static constexpr std::size_t pulls_max = 8;
   static constexpr duration retry_pause = milliseconds(20);
-  static constexpr duration round_time_max = seconds(1);
+  /// A claim is repeated at this interval to the nodes that have not answered it.
+  static constexpr duration claim_interval = seconds(1);
 
   class driver {
    public:
@@ -176,9 +177,9 @@ class shard_ownership {
   std::array<shard_state, shard_count> shards_;
   std::uint64_t clock_ = 0;
   std::uint64_t round_ = 0;
-  bool is_round_open_ = false;
-  std::set<node_id> unanswered_;  // The nodes that have not answered the open round.
-  std::set<node_id> unchecked_;   // These nodes may hold shards that this node holds too.
+  std::optional<shard_claim> open_claim_;  // The claim of the open round.
+  std::set<node_id> unanswered_;           // The nodes that have not answered the open round.
+  std::set<node_id> unchecked_;            // These nodes may hold shards that this node holds too.
   std::map<node_id, std::uint64_t> callers_;  // The digest of each caller's last claim.
   time_point claim_at_ = time_point::max();
   bool is_leaving_ = false;

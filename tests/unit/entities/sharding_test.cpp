@@ -80,6 +80,15 @@ TEST_F(Sharding, TellsAMemberThatReturnsWhatItHasTakenOver) {
   for (const auto& one : told) EXPECT_EQ(core.owners().owner_of(one.shard), there);
 }
 
+TEST_F(Sharding, ServesAfterAnAnswerThatTakesSeconds) {
+  for (int second = 1; second <= 3; ++second) core.tick(t0 + seconds(second));
+  EXPECT_EQ(all_of_kind<shard_claim>(sent).size(), 4U);
+
+  core.receive(there, claim_answer{claim().round}, t0 + seconds(3));
+
+  EXPECT_NE(core.owners().term_of(shard_of(key_of(here))), 0U);
+}
+
 // A store would accept the saves of both sides.
 TEST_F(Sharding, ServesInAnotherTermThanANodeThatIsCutOffAtTheSameTime) {
   sharding other_side{*this, limits};
