@@ -193,10 +193,10 @@ bool cluster_side::others_stay() const {
   });
 }
 
-void cluster_side::leave() {
+void cluster_side::leave(time_point resign_by) {
   owners_->close();
   if (serves_actors_) stable_actors_->close();
-  if (!has_left_.exchange(true) && node_ != nullptr) node_->leave(scope_);
+  if (!has_left_.exchange(true) && node_ != nullptr) node_->leave(scope_, resign_by);
 }
 
 void cluster_side::end(time_point until) {

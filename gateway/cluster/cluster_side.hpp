@@ -31,7 +31,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   cluster_side(lane_group& lanes, caller call, std::shared_ptr<remote_actors> actors);
   cluster_side(const cluster_side&) = delete;
   cluster_side& operator=(const cluster_side&) = delete;
-  ~cluster_side() { leave(); }  // The server may never have started, and so never stopped.
+  ~cluster_side() { leave({}); }  // The server may never have started, and so never stopped.
   /// Takes part in a cluster. Call it at most once, before the other functions.
   /// Errors: throws std::invalid_argument for a bad option.
   void enter(lane_group& lanes, const cluster_options& options, const std::string& scope,
@@ -71,8 +71,9 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] result<void> join();
   /// Tells the other nodes that this node will leave soon, if this is its last server.
   void drain();
-  /// Tells the other nodes that this node leaves, if this is its last server.
-  void leave();
+  /// Tells the other nodes that this node leaves, if this is its last server. See
+  /// `shared_node::leave`.
+  void leave(time_point resign_by);
   /// Ends a node that is leaving. The other nodes get the time up to `until` to hear of it.
   void end(time_point until);
   /// Detaches the server from the node. Call it on any thread when the server has ended.

@@ -6,6 +6,7 @@
 #include "gateway/control/members_text.hpp"
 #include "gateway/control/votes_text.hpp"
 #include "gossamer/errc.hpp"
+#include "runtime/base/timeouts.hpp"
 #include "runtime/lanes/left_behind.hpp"
 
 #include <algorithm>
@@ -297,15 +298,16 @@ void shared_node::when_viewed(std::function<void()> done) {
       [done = std::move(done)](lane& current_lane) { (void)current_lane.post(done); });
 }
 
-void shared_node::leave(const std::string& scope) {
+void shared_node::leave(const std::string& scope, time_point resign_by) {
   const std::lock_guard lock(mutex_);
   std::erase_if(users_, [&](const user& server) { return server.scope == scope; });
   if (!users_.empty() || std::exchange(ending_, true)) return;
   const auto left = std::make_shared<std::promise<void>>();
   left_ = left->get_future();
-  (void)lanes_.service().post([self = shared_from_this(), left](lane& current_lane) {
+  (void)lanes_.service().post([self = shared_from_this(), left, resign_by](lane& current_lane) {
     if (self->node_ == nullptr) return left->set_value();
-    self->goodbye_ = {current_lane.now() + last_messages_take, [left] { left->set_value(); }};
+    self->goodbye_ = {current_lane.now() + last_messages_take, resign_by,
+                      [left] { left->set_value(); }};
     self->is_member_ = false;
     self->flush();
   });
@@ -315,6 +317,12 @@ void shared_node::leave(const std::string& scope) {
 /// datagram. It would overtake the messages that wait for the links, and the other nodes would drop
 /// them.
 void shared_node::say_goodbye_when_idle() {
+  // A host gives up its vote in many round trips, and the rest may lack a majority if it keeps it.
+  if (const time_point now = lanes_.service().now();
+      now < goodbye_->resign_by && node_->core().votes().is_resigning()) {
+    goodbye_->deadline = now + last_messages_take;
+    resigning_at_ = now;
+  }
   // A node that is still joining gives its events to the members that it has, while there is time.
   if (lanes_.service().now() + seconds(1) >= goodbye_->deadline) {
     for (const auto& port : std::vector(node_->ports())) {
@@ -365,7 +373,8 @@ void shared_node::end(time_point until) {
     left.swap(left_);
   }
   if (!left) return;
-  (void)lanes_.await(*left, until);
+  while (!lanes_.await(*left, until) && resigning_at_.load() + timeouts::goodbye() > until)
+    until = resigning_at_.load() + timeouts::goodbye();
   if (control_) control_->close();
   const auto ended = std::make_shared<std::promise<void>>();
   const auto posted = lanes_.service().post([self = shared_from_this(), ended](lane& current_lane) {

@@ -23,6 +23,7 @@
 #include "runtime/node/node_port.hpp"
 #include "runtime/node/socket_network.hpp"
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <memory>
@@ -89,10 +90,11 @@ class shared_node final : private timer,
   /// thread.
   void when_viewed(std::function<void()> done);
   /// Removes the server with this scope. After the last server, the node tells the other nodes that
-  /// it leaves, and `end` ends it.
-  void leave(const std::string& scope);
-  /// Ends the node when the other nodes have heard that it leaves, or at `until`. Does nothing if
-  /// servers remain.
+  /// it leaves, and `end` ends it. Until `resign_by`, it first waits while its host gives up its
+  /// vote.
+  void leave(const std::string& scope, time_point resign_by);
+  /// Ends the node when the other nodes have heard that it leaves, or at `until`, but no sooner
+  /// than `timeouts::goodbye` after that wait. Does nothing if servers remain.
   void end(time_point until);
 
   [[nodiscard]] const std::shared_ptr<remote_actors>& actors() const { return actors_; }
@@ -141,10 +143,12 @@ class shared_node final : private timer,
   bool has_warned_of_secret_ = false;
   struct goodbye {
     time_point deadline;
+    time_point resign_by;
     std::function<void()> done;
   };
-  std::optional<goodbye> goodbye_;  // Set while the goodbye waits for the last messages.
-  std::vector<member> changes_;     // Changed members, whose handlers wait for the next view.
+  std::atomic<time_point> resigning_at_{};  // When the goodbye has last waited for the votes.
+  std::optional<goodbye> goodbye_;          // Set while the goodbye waits for the last messages.
+  std::vector<member> changes_;  // Changed members, whose handlers wait for the next view.
   bool is_member_ = true;
   quorum::standing logged_side_ = quorum::standing::majority;
 

@@ -65,13 +65,15 @@ stop_report server::parts::stop_sequence::run() {
   drain();
   const auto until = clock::now() + timeout_;
   close_sessions();
+  // The votes get what the handover leaves of its time.
+  const auto resign_by = clock::now() + timeouts::handover_max;
   auto [unsaved, lost] = has_retired ? detail::state_registry::handover_report()
                                      : parts_.registry.finish_handover(timeout_);
   if (!lost.empty()) parts_.notifier.notify_loss();
   close_ops();
   await_forwarded_output();
   // The server leaves after the `disconnect` handlers have run, because they may tell other nodes.
-  leave_cluster(until);
+  leave_cluster(until, resign_by);
   await_readers();
   stop_report report = end_lanes(unsaved);
   report.clean &= lost.empty();
@@ -180,8 +182,8 @@ void server::parts::stop_sequence::close_ops() {
   parts_.admins.reset();
 }
 
-void server::parts::stop_sequence::leave_cluster(time_point until) {
-  parts_.cluster->leave();
+void server::parts::stop_sequence::leave_cluster(time_point until, time_point resign_by) {
+  parts_.cluster->leave(resign_by);
   parts_.cluster->end(std::max(until, clock::now() + timeouts::goodbye()));
   parts_.core.stopped();
   // Other servers of this process may keep the node in the cluster. Closing the forwarder then

@@ -40,7 +40,7 @@ class server::parts::stop_sequence {
   void await_forwarded_output();
   void await_readers();
   void close_ops();
-  void leave_cluster(time_point until);
+  void leave_cluster(time_point until, time_point resign_by);
   /// Ends the delayed calls, the blocking calls and the server's use of its lanes, and builds the
   /// report. `unsaved` names the entity types that were not saved.
   [[nodiscard]] stop_report end_lanes(const std::vector<std::string>& unsaved);
