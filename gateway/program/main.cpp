@@ -244,11 +244,13 @@ gossamer::backend::server_facts backend_facts(
           .find_unfenced = [cluster](auto done) { cluster->find_unfenced(std::move(done)); }};
 }
 
-// A rolling restart must not replace a node that has the issuer's keys by one that lacks them.
+// Neither a balancer nor a rolling restart may rely on a node that lacks the issuer's keys.
 void wait_for_keys(gossamer::detail::program_server& io,
                    const gossamer::backend::application& backend) {
   io.inside().ready->wait_at_start([has_keys = backend.key_check()](bool) {
-    return has_keys() ? "" : "the keys of auth_jwks are not loaded";
+    if (has_keys()) return std::string();
+    return std::string(gossamer::detail::readiness::admission_reason) +
+           ": the keys of auth_jwks are not loaded";
   });
 }
 
@@ -290,7 +292,7 @@ void open_folders(gossamer::cluster_options& cluster, const config::settings& se
   // A failure is ignored here, because the server logs each file that it cannot save in the folder.
   if (std::error_code ignored; !cluster.state_dir.empty())
     std::filesystem::create_directories(cluster.state_dir, ignored);
-  cluster.host_dir = config::open_host_folder(settings);
+  cluster.host_dir = config::host_folder(settings);
 }
 
 int serve(const cli::command_line& line, const gossamer::logger& log,
@@ -321,7 +323,7 @@ int serve(const cli::command_line& line, const gossamer::logger& log,
     backend.emplace(io, fitted(settings.backend),
                     backend_facts(settings, options, folder, cluster));
     cluster->fence(backend->client_closer());
-    if (!options.cluster.spare_listen.empty()) wait_for_keys(io, *backend);
+    wait_for_keys(io, *backend);
   } else {
     chat.emplace(io);
   }

@@ -35,7 +35,7 @@ struct cluster_settings {
   std::vector<discovery::seed_source> join;
   /// The folder in which `peer_store` remembers the members. If empty, nothing is remembered.
   std::string state_dir;
-  /// The folder of the `host_file`. If empty, the list of voters is not saved.
+  /// The folder of the `host_file`. If empty, a node with a fixed port uses one in the user's home.
   std::string host_dir;
   /// If true, this node does not vote, so all sides of a partition serve.
   bool all_sides_serve = false;

@@ -22,8 +22,10 @@ std::optional<quorum::saved_votes> host_file::load() const {
 void host_file::save(const quorum::saved_votes& content) {
   if (writing_.valid()) writing_.wait();
   writing_ = std::async(std::launch::async, [this, text = content.text()] {
+    std::error_code ignored;  // The write then fails too.
+    std::filesystem::create_directories(std::filesystem::path(path_).parent_path(), ignored);
     const auto outcome = write_file(path_, text);
-    if (std::error_code ignored; !outcome) std::filesystem::remove(path_, ignored);
+    if (!outcome) std::filesystem::remove(path_, ignored);
     if (!std::exchange(is_failing_, !outcome) && !outcome)
       home_.log().warn("hosts not written file={} reason={}", path_, outcome.error().message());
     (void)home_.post([handler = std::weak_ptr(on_saved_)] {

@@ -2,6 +2,7 @@
 // the discovery of addresses to join.
 #include "runtime/node/socket_network.hpp"
 
+#include "runtime/base/user_folders.hpp"
 #include "runtime/net/ip_socket.hpp"
 #include "runtime/node/cluster_node.hpp"
 
@@ -39,6 +40,16 @@ std::string machine_name() {
   std::array<char, 65> name{};
   if (::gethostname(name.data(), name.size() - 1) != 0) return "node";
   return name.data();
+}
+
+// By default, the address tells a node's folder from those of other clusters, and of other hosts
+// that share the home. A replacement has the folder of its predecessor.
+std::string host_folder_of(const cluster_settings& settings, const address& own_address) {
+  const std::uint16_t port = settings.predecessor.value_or(settings.listen).port;
+  if (!settings.host_dir.empty() || port == 0) return settings.host_dir;
+  const std::filesystem::path root = user_state_folder("voters");
+  if (root.empty()) return {};
+  return root / fmt::format("{}@{}-{}", machine_name(), own_address.ip_text(), port);
 }
 
 }  // namespace
@@ -103,8 +114,8 @@ void socket_network::complete(core_settings& settings) {
   // Pods of one machine differ in their host names, and clones of one image in their addresses.
   settings.votes.host = fmt::format(
       "{}@{}", machine_name(), settings_.host.empty() ? first_address_.ip_text() : settings_.host);
-  if (!settings_.host_dir.empty()) {
-    host_file_.emplace(home_, settings_.host_dir, [this] { node_->core().votes().saved(); });
+  if (const std::string folder = host_folder_of(settings_, first_address_); !folder.empty()) {
+    host_file_.emplace(home_, folder, [this] { node_->core().votes().saved(); });
     auto saved = host_file_->load().value_or(quorum::saved_votes{});
     const std::string derived_host = quorum::host_name(settings.votes.host);
     // Without a list, the saved name carries no vote.

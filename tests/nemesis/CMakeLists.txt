@@ -26,7 +26,7 @@ gossamer_suite(nemesis_jobs COMMAND node jobs.mjs replacement power_loss partiti
   ENVIRONMENT JOBS_NODE=$<TARGET_FILE:jobs_node> TIER extended LABEL cluster PROCESSORS 4)
 gossamer_threads(nemesis_jobs)
 set(voters ${program} JOBS_NODE=$<TARGET_FILE:jobs_node>)
-gossamer_suite(nemesis_votes COMMAND node votes.mjs restart_in_partition tie_of_two freeze no_operator --jobs 2
+gossamer_suite(nemesis_votes COMMAND node votes.mjs restart_in_partition tie_of_two freeze no_operator default_folder --jobs 2
   ENVIRONMENT ${voters} TIER extended LABEL cluster PROCESSORS 4)
 gossamer_threads(nemesis_votes)
 gossamer_long(nemesis_votes PART nemesis COMMAND node votes.mjs {filter} --jobs 2 ENVIRONMENT ${voters})

@@ -3,7 +3,9 @@
 //
 //   JOBS_NODE=PROGRAM GOSSAMER_PROGRAM=PROGRAM node votes.mjs [PLAN...] [--repeat N] [--jobs N]
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { cpSync } from 'node:fs';
+import net from 'node:net';
 import { eventually, placeOf, seeDown } from '../cluster/lib/hosts.mjs';
 import { runInNamespaces } from '../cluster/lib/namespaces.mjs';
 import { runOnStage } from '../lib/stage.mjs';
@@ -185,6 +187,47 @@ const plans = {
       await trial.heal();
       await trial.serve('abc');
     });
+  },
+
+  /** No option names a folder. Two hosts that have given up their votes return without the third. */
+  async default_folder(trial) {
+    trial.folderVariable = 'XDG_STATE_HOME';
+    await trial.begin('abc');
+    for (const letter of 'cb') await trial.shutDown(letter);
+    await trial.during('partition', async () => {
+      trial.cut('a', 'bc');
+      await trial.boot('bc');
+      await trial.refuse('bc');
+      await trial.serve('a');
+    });
+  },
+
+  /** Two hosts stop while other traffic delays each of their messages to the third by over a second. */
+  async congested_stop(trial) {
+    await trial.begin('abc', { isLoaded: false });
+    const { host } = placeOf('c');
+    const echo = net.createServer((socket) => socket.on('error', () => {}).pipe(socket)).listen(0, host);
+    await once(echo, 'listening');
+    const dial = () => net.connect(echo.address().port, host);
+    trial.network.limitInto([{ host }], '3mbit');
+    // These 560 kB circle, so they keep 1.5 s of traffic in the queue.
+    const floods = Array.from({ length: 4 }, dial);
+    for (const flood of floods) flood.pipe(flood).write(Buffer.alloc(140_000));
+    const isCongested = async () => {
+      const began = now();
+      await once(dial().end(), 'connect');
+      return now() - began > 1000;
+    };
+    try {
+      await eventually(isCongested, 'the congestion');
+      await Promise.all(trial.on('ab').map((node) => node.stop('SIGTERM', 3 * patience_ms)));
+    } finally {
+      for (const flood of floods) flood.resetAndDestroy();
+      echo.close();
+    }
+    trial.network.removeLimits();
+    await trial.votersAre('c');
+    await trial.serve('c');
   },
 
   /** The control: without votes, the rules must find two owners. */

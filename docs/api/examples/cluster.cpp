@@ -80,7 +80,7 @@ TEST(ApiCluster, Options) {
   // end
   // example: cluster_options::all_sides_serve, cluster_options::host_dir
   options.cluster.all_sides_serve = false;  // The hosts vote, so a partition has one owner.
-  options.cluster.host_dir = "";            // The list of voters is saved in `state_dir`.
+  options.cluster.host_dir = "";            // The voters are saved in `state_dir`, or the home.
   // end
   // example: cluster_options::write_interval
   options.cluster.write_interval = 2ms;  // events for other nodes share their writes

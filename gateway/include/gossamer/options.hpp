@@ -152,7 +152,7 @@ struct cluster_options {
   /// keys, and one side's changes are lost afterwards. If false, the hosts vote.
   bool all_sides_serve = false;
   /// The folder for the list of voting hosts, in place of `state_dir`. The nodes of one host may
-  /// share it. The `gossamer` program and the npm package set it.
+  /// share it. Without both, the folder is below ~/.local/state/gossamer/voters.
   std::string host_dir{};
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;

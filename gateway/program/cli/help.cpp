@@ -54,8 +54,7 @@ constexpr auto variable_entries = std::to_array<help_entry>({
      "a warning."},
     {"RUNTIME_DIRECTORY, XDG_RUNTIME_DIR", "The folder of the control sockets; see FILES."},
     {"STATE_DIRECTORY, XDG_STATE_HOME",
-     "Where backend mode saves revocations; see FILES. The first also keeps the list of voting "
-     "hosts."},
+     "Where a node saves the list of voting hosts, and backend mode its revocations; see FILES."},
     {"LISTEN_FDS, LISTEN_PID",
      "A listening socket from systemd, which takes the place of --host and --port."},
     {"NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID",
@@ -75,6 +74,8 @@ constexpr auto file_entries = std::to_array<help_entry>({
      "used "
      "if XDG_STATE_HOME is not set. --cluster-state-dir, or else STATE_DIRECTORY, names an "
      "application's folder instead."},
+    {"$XDG_STATE_HOME/gossamer/voters",
+     "Has a folder with the list of voting hosts for each node that has no other state folder."},
     {"/dev/shm/gossamer-UID/secret",
      "The secret that a user's nodes on loopback share if they are given none."},
     {"/etc/gossamer/PORT.env", "The environment of the systemd unit gossamer@PORT.service."},

@@ -5,9 +5,9 @@
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/base/unique_fd.hpp"
+#include "runtime/base/user_folders.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <condition_variable>
 #include <fcntl.h>
@@ -15,7 +15,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <mutex>
-#include <pwd.h>
 #include <stdexcept>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -35,21 +34,8 @@ std::string named_folder(const settings& config) {
   return folders.substr(0, folders.find(':'));
 }
 
-fs::path home_folder() {
-  if (fs::path home = detail::environment_value("HOME").value_or(""); home.is_absolute())
-    return home;
-  passwd entry{};
-  passwd* user = nullptr;
-  std::array<char, 16'384> texts{};
-  (void)::getpwuid_r(::geteuid(), &entry, texts.data(), texts.size(), &user);
-  return user == nullptr ? "" : user->pw_dir;
-}
-
 fs::path folder_of_backends() {
-  const fs::path state = detail::environment_value("XDG_STATE_HOME").value_or("");
-  if (state.is_absolute()) return state / "gossamer/backends";
-  const fs::path home = home_folder();
-  return home.is_absolute() ? home / ".local/state/gossamer/backends" : "";
+  return user_state_folder("backends");
 }
 
 // Returns the configuration's file, or else the working folder. Symbolic links stay unresolved,
@@ -187,16 +173,13 @@ std::string state_root(const settings& config) {
   return folder.empty() ? folder_of_backends().string() : folder;
 }
 
-std::string open_host_folder(const settings& config) {
+std::string host_folder(const settings& config) {
   const cluster_options& cluster = config.server.cluster;
   const std::string root = named_folder(config);
   if (root.empty() || cluster.listen.empty() || !cluster.state_dir.empty()) return {};
   utsname machine{};
   (void)::uname(&machine);
-  std::string folder = fmt::format("{}/host-{}", root, static_cast<const char*>(machine.nodename));
-  std::error_code ignored;  // The node logs that it cannot save its list there.
-  fs::create_directories(folder, ignored);
-  return folder;
+  return fmt::format("{}/host-{}", root, static_cast<const char*>(machine.nodename));
 }
 
 std::string open_state_folder(const settings& config, const node_start& start, const logger& log) {

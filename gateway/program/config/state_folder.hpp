@@ -20,10 +20,10 @@ namespace gossamer::config {
 /// Returns the folder that the lists are saved in or below. It is empty if the user has no home.
 [[nodiscard]] std::string state_root(const settings& config);
 
-/// Makes the folder for `cluster_options::host_dir` below STATE_DIRECTORY, and returns it.
+/// Returns the folder for `cluster_options::host_dir` below STATE_DIRECTORY.
 /// Containers may share that volume but not a vote, so the folder has the machine's name. The
 /// result is empty without that variable, without a cluster, and with `cluster_state_dir`.
-[[nodiscard]] std::string open_host_folder(const settings& config);
+[[nodiscard]] std::string host_folder(const settings& config);
 
 /// How a node has been started.
 struct node_start {

@@ -10,6 +10,7 @@ import { JobsTrial, keys, now } from './trial.mjs';
 
 export class VotesTrial extends JobsTrial {
   pauses_ms = { dispatch: 100, append: 50 };
+  folderVariable = 'GOSSAMER_CLUSTER_STATE_DIR';
 
   constructor(network) {
     super(network);
@@ -31,7 +32,7 @@ export class VotesTrial extends JobsTrial {
     for (const letter of letters) {
       const folder = path.join(this.folder, letter);
       mkdirSync(folder, { recursive: true });
-      nodes.push(await this.add(letter, { GOSSAMER_CLUSTER_STATE_DIR: folder, GOSSAMER_CLUSTER_JOIN: seeds }));
+      nodes.push(await this.add(letter, { [this.folderVariable]: folder, GOSSAMER_CLUSTER_JOIN: seeds }));
     }
     for (const node of nodes) await node.ready();
     if (isLoaded) for (const node of nodes) this.load(node);
