@@ -202,6 +202,28 @@ int choose_groups(SSL* ssl, int*, void*) {
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
+// Returns true if the system's configuration lets this server use the group. OpenSSL before 3.5
+// cannot list a context's groups, so a client that has only this one says hello.
+bool allows_group(SSL_CTX* context, const char* group) {
+  const context_ptr client_context(SSL_CTX_new(TLS_client_method()));
+  const std::unique_ptr<SSL, ssl_free> client(SSL_new(client_context.get()));
+  const std::unique_ptr<SSL, ssl_free> server(SSL_new(context));
+  BIO* client_end = nullptr;
+  BIO* server_end = nullptr;
+  GOSSAMER_CHECK(client && server && BIO_new_bio_pair(&client_end, 0, &server_end, 0) == 1);
+  SSL_set_bio(client.get(), client_end, client_end);
+  SSL_set_bio(server.get(), server_end, server_end);
+  const auto goes_on = [](SSL* ssl, int status) {
+    return SSL_get_error(ssl, status) != SSL_ERROR_SSL;
+  };
+  const bool is_allowed = SSL_set1_groups_list(client.get(), group) == 1 &&
+                          SSL_set_min_proto_version(client.get(), TLS1_3_VERSION) == 1 &&
+                          goes_on(client.get(), SSL_connect(client.get())) &&
+                          goes_on(server.get(), SSL_accept(server.get()));
+  ERR_clear_error();
+  return is_allowed;
+}
+
 /// Chooses the keys of session tickets. OpenSSL encrypts (seals) and decrypts the tickets.
 class ticket_sealer {
  public:
@@ -290,7 +312,6 @@ void set_up(SSL_CTX* context) {
   // Session tickets hold the state at the client. A cache in memory would grow with the clients.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
-  if (!OPENSSL_VERSION_PREREQ(3, 5)) SSL_CTX_set_client_hello_cb(context, choose_groups, nullptr);
 }
 
 std::string problem_with(const std::string& file) {
@@ -314,6 +335,9 @@ context_ptr load(const tls_certificate& certificate, const std::string& ciphers,
              SSL_CTX_check_private_key(ssl_context.get()) != 1) {
     problem = problem_with(certificate.key_file);
   } else {
+    if (!OPENSSL_VERSION_PREREQ(3, 5) && allows_group(ssl_context.get(), "X25519") &&
+        allows_group(ssl_context.get(), "P-256"))
+      SSL_CTX_set_client_hello_cb(ssl_context.get(), choose_groups, nullptr);
     return ssl_context;
   }
   ERR_clear_error();

@@ -1,13 +1,14 @@
-"""What the program does when nobody has chosen: who reaches the chat, where bans are saved, and removed options."""
+"""What the program does when nobody has chosen: who reaches the chat, where bans are saved, the key exchange, and removed options."""
 import base64
 import hmac
 import json
 import re
 import signal
+import subprocess
 import time
 import unittest
 
-from program import POLLING, Case, Process, Running, get, open_session, path, run, use_own_network
+from program import PATIENCE_S, POLLING, Case, Process, Running, get, open_session, path, run, use_own_network
 
 WEBSOCKET = {'Connection': 'Upgrade', 'Upgrade': 'websocket', 'Sec_WebSocket_Version': '13',
              'Sec_WebSocket_Key': 'dGhlIHNhbXBsZSBub25jZQ=='}
@@ -164,10 +165,34 @@ class Bans(Started):
                 self.assertFalse(self.is_banned(*cluster, port=port, folder='blog', secret='b'))
                 self.assertTrue(self.is_banned(port=port))
 
+    def test_are_in_the_home_of_the_user_if_the_variable_names_that_of_another(self):
+        home, foreign = self.folder / 'home', self.folder / 'foreign'
+        foreign.mkdir(mode=0)
+        # Without its capabilities, root cannot enter that folder either.
+        script = 'mount --bind "$0" /etc/passwd && exec setpriv --bounding-set=-all --inh-caps=-all "$@"'
+        command = ['unshare', '--mount', 'sh', '-c', script, self.file('passwd', f'root:x:0:0::{home}:/bin/sh\n'), path()]
+        variables = {'GOSSAMER_APP': 'backend', 'GOSSAMER_AUTH_SECRET': 'a' * 32, 'HOME': str(foreign), 'XDG_STATE_HOME': ''}
+        with Process(command, variables) as server:
+            server.line(f'revocations dir={re.escape(str(home))}/')
+
     def test_cause_a_warning_at_the_start_if_they_cannot_be_saved(self):
         for options in ({'HOME': self.file('file', '')}, {'STATE_DIRECTORY': '/proc/unwritable'}, {'port': 0}):
             with self.subTest(options), self.backend(**options) as server:
                 server.line('warn revocations will not survive a restart: .*cluster_state_dir')
+
+
+class KeyExchange(Started):
+    def test_is_one_that_the_system_allows(self):
+        certificate, key = self.folder / 'cert.pem', self.folder / 'key.pem'
+        subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=a', '-out', certificate,
+                        '-keyout', key], capture_output=True, check=True)
+        for allowed, offered, expected in (('P-384', 'X25519:P-384', 'secp384r1'), ('X25519:P-384', 'P-256:X25519', 'X25519'),
+                                           ('X25519:P-256:P-384', 'X25519:P-384', 'X25519')):
+            policy = self.file('openssl.cnf', f'openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\nGroups={allowed}\n')
+            with self.subTest(allowed), self.start(f'--tls-cert={certificate}', f'--tls-key={key}', OPENSSL_CONF=policy):
+                client = subprocess.run(['openssl', 's_client', '-connect', '127.0.0.1:3000', '-groups', offered], input='',
+                                        capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+                self.assertRegex(client.stdout, f'Temp Key: .*{expected}')
 
 
 class RemovedOptions(Started):
