@@ -202,7 +202,8 @@ scene('a key set needs a trusted certificate, and without one clients try again'
     https_proxy: 'http://127.0.0.1:1',
   });
   assert.equal(await stage.attempt(trusting, { token }), true);
-  const wary = await stage.start({ ...provider, auth_jwks, hook_timeout: 300 });
+  const wary = await stage.launch(variables({ ...provider, auth_jwks, hook_timeout: 300 }));
+  await until(async () => /the keys of auth_jwks are not loaded/.test((await wary.readiness()).body), 'the reason of /readyz');
   assert.equal(await stage.attempt(wary, { token }), 'transport close');
   await until(() => wary.log.includes('auth_jwks not loaded'), 'the reason in the log');
 });
@@ -317,6 +318,8 @@ scene('a wrong configuration exits with 2, names its cause, and shows no secret'
     [{ auth_secret: 'hunter2' }, /auth_secret.*32 bytes/],
     [{ api_key: 'hunter2' }, /api_key.*32/],
     [{ auth_secret_file: file }, /auth_secret_file .*line 2/],
+    ...['auth_secret_file', 'api_key_file'].flatMap((name) => ['# Ansible manages this file. Do not edit it.', '#'.padEnd(33, 'a')]
+      .map((line, i) => [{ [name]: stage.file(`${name}${i}`, `${'b'.repeat(32)}\n${line}\n`) }, /line 2 looks like a comment/])),
     [{ api_key_file: `${file}.absent` }, /api_key_file .*No such file/],
     [{ auth_jwks: file }, /needs auth_audience/],
     [{ auth_jwks: 'http://127.0.0.1:1', auth_audience: 'shop' }, /needs auth_issuer/],

@@ -56,6 +56,11 @@ std::vector<std::string> load(const secret_source& source, Decode decode) try {
     int number = 1;
     for (std::string line; std::getline(lines, line); ++number) {
       if (stripped(line).empty()) continue;
+      // A random secret may begin with `#`, but then it has no space and is alone in its file.
+      if (stripped(line).starts_with('#') &&
+          stripped(content).find_first_of(" \t\n") != std::string_view::npos)
+        throw std::runtime_error(fmt::format(
+            "line {} looks like a comment, but each line is a secret; remove it", number));
       auto secret = decode(stripped(line));
       if (!secret) throw std::runtime_error(fmt::format("line {} must be {}", number, source.rule));
       loaded_secrets.push_back(std::move(*secret));
