@@ -44,6 +44,16 @@ it('large binary data stays intact while more of it comes and goes', async (t) =
   for (const list of [keptUploads, downloads]) assert.deepEqual(digestsOf(list), digestsOf(uploads));
 });
 
+it('the memory behind a WebSocket\'s binary data has no bytes of another client', async (t) => {
+  const { io, connect } = await serve(t);
+  io.on('connection', (socket) => socket.on('upload', (data, ack) => ack(Buffer.from(data.buffer).includes('secret'))));
+  const [owner, other] = [await connect(websocket), await connect(websocket)];
+  for (const size of [100, 20_000]) {
+    assert.equal(await owner.emitWithAck('upload', Buffer.from('secret')), true);
+    assert.equal(await other.emitWithAck('upload', Buffer.alloc(size)), false);
+  }
+});
+
 describe('one client\'s ticks and microtasks finish before the next client\'s event', () => {
   const fourWebSockets = Array(4).fill(websocket);
 

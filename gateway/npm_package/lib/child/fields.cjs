@@ -239,8 +239,12 @@ class Reader {
     return this.buffer[this.offset] === 0 && this.number() === 0;
   }
 
+  /** The copy avoids Node's pool, because a handler may pass on its whole `buffer`, which must have no other client's bytes. */
   bytes() {
-    return Buffer.from(this.buffer.subarray(this.#skip(this.number()), this.offset));
+    const source = this.buffer.subarray(this.#skip(this.number()), this.offset);
+    const copy = Buffer.allocUnsafeSlow(source.length);
+    copy.set(source);
+    return copy;
   }
 
   /**
