@@ -108,6 +108,7 @@ describe('jobs', concurrently, () => {
     await each([
       ['', 0], ['io.local.emit("news")', 0], ['io.emit("news"); io.listen(http.createServer())', 0],
       ['io.emit("news"); gossamer.delivered().catch(() => io.emit("news"))', 3],
+      ['io.fetchSockets()', 3], ['io.serverSideEmitWithAck("news")', 3], ['io.of("/").adapter.serverCount()', 0],
     ], async ([code, exitCode]) => assert.equal((await runJob(stage, await clusterVariables(), code)).exit.code, exitCode, code));
   }));
 

@@ -357,9 +357,12 @@ function adapterClass(InMemoryAdapter, integration) {
       return answers;
     }
 
-    /** @type {(message: object, timeoutMs?: number) => Promise<{ failure: Error | null, answers: any[] }>} */
+    /**
+     * A job that finds no worker gets no answers, so it needs a receipt as for an event. Only a count of servers says so itself.
+     * @type {(message: object, timeoutMs?: number) => Promise<{ failure: Error | null, answers: any[] }>}
+     */
     async askPeers(message, timeoutMs) {
-      const child = lifetime.childToEmit();
+      const child = 'onlyCounts' in message ? lifetime.childToEmit() : lifetime.childForEvent();
       if (!child) return { failure: null, answers: [] };
       const { isComplete, missing, items } = await this.tellPeers(child, message, timeoutMs);
       const answers = await this.completeAnswers(child, items, timeoutMs);
