@@ -307,7 +307,7 @@ rows cluster_rows(cluster_options& settings) {
        "the machine of this node; copies prefer different ones; empty: its address"},
       {group + "profile", &settings.profile, profile, "how fast deaths are noticed"},
       {group + "state_dir", &settings.state_dir, folder,
-       "remembers other nodes and revoked users for the next start"},
+       "remembers other nodes, the voting hosts and revoked users"},
       {group + "control_dir", &settings.control_dir, folder,
        "for the socket of `gossamer members`"},
       {group + "lane_dead", &settings.lane_dead, times,

@@ -159,7 +159,8 @@ void serve_removals(const context_ptr& app) {
       app->removals.add({command.to.empty(), command.to, command.except, command.rooms});
     }
     if (!command.rooms) {
-      for (const socket& client : selected) note_access(*app, client, "disconnected", "api");
+      const char* const cause = app->facts.is_fenced() ? "cut_off" : "api";
+      for (const socket& client : selected) note_access(*app, client, "disconnected", cause);
       return;
     }
     if (selected.empty()) return;

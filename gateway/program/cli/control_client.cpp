@@ -285,11 +285,13 @@ std::optional<node_answer> ask(const node_request& request) {
 
 int print(const node_request& request, const std::optional<node_answer>& answer) {
   if (!answer) {
-    fmt::print(stderr, "gossamer: no node{} answers in {} (only nodes of this host do, {})\n",
+    fmt::print(stderr,
+               "gossamer: no node{} answers in {}\n{}Only this user's nodes on this host answer{}. "
+               "--dir names their cluster_control_dir, which a C++ program needs unless it runs "
+               "under `gossamer cluster`.\n",
                request.node.empty() ? "" : " " + request.node, request.folder,
-               request.allows_single
-                   ? "and only to their own user; --dir names their cluster_control_dir"
-                   : "if they have the option cluster_listen");
+               request.node.empty() ? "" : "--node takes a name that `gossamer members` shows. ",
+               request.allows_single ? "" : ", if they have cluster_listen");
     return 1;
   }
   const bool is_good = answer->status < 300;

@@ -171,7 +171,7 @@ std::vector<option> backend_options(backend::settings& config) {
       {"room_revocations_max",
        &config.room_revocations_max,
        {1, 1'000'000},
-       "pairs of a user and a room that leave with until bars at a time"},
+       "pairs of a user and a room that leave bars at a time"},
   };
   const auto access_options = options_of_access(config);
   options.insert(options.begin(), access_options.begin(), access_options.end());
