@@ -318,7 +318,7 @@ scene('a wrong configuration exits with 2, names its cause, and shows no secret'
     [{ auth_secret: 'hunter2' }, /auth_secret.*32 bytes/],
     [{ api_key: 'hunter2' }, /api_key.*32/],
     [{ auth_secret_file: file }, /auth_secret_file .*line 2/],
-    ...['auth_secret_file', 'api_key_file'].flatMap((name) => ['# Ansible manages this file. Do not edit it.', '#'.padEnd(33, 'a')]
+    ...['auth_secret_file', 'api_key_file'].flatMap((name) => ['# Ansible manages this file. Leave it.', '#'.padEnd(33, 'a')]
       .map((line, i) => [{ [name]: stage.file(`${name}${i}`, `${'b'.repeat(32)}\n${line}\n`) }, /line 2 looks like a comment/])),
     [{ api_key_file: `${file}.absent` }, /api_key_file .*No such file/],
     [{ auth_jwks: file }, /needs auth_audience/],

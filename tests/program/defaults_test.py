@@ -1,4 +1,4 @@
-"""What the program does when nobody has chosen: who reaches the chat, where bans are saved, the key exchange, and removed options."""
+"""What the program does by default: who reaches the chat, where bans are saved, the key exchange, and removed options."""
 import base64
 import hmac
 import json

@@ -58,7 +58,7 @@ both('long', 'a starting node has all of 20,000 bars before it admits a user', a
   await reaches(node, 'revoked_rooms', 20_000);
 });
 
-postgres('extended', 'a node is unready and admits no user until a peer or the store gives it the list', async (stage, database) => {
+postgres('extended', 'a node is unready and admits nobody until it has a copy of the list', async (stage, database) => {
   const relay = await Relay.start(stage, database);
   await succeeds(await startNode(stage, database), ...ban('banned'));
   relay.refuse();
