@@ -115,6 +115,7 @@ const seedsStart = (history) =>
 const meetsLoner = logs('n0.1', 'cluster: member n3 at 10.0.0.4:7946 is up', 8900);
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
 const reconnects = (history) => { history.reconnectsAtGaps = true; };
+const fenced = logs('n2.1', 'this node is cut off from most hosts, and closes its 1 clients', 21_000);
 const closedByBar = logs('n2.1', 'access closed user=ada room=other cause=barred', 21_000);
 const attempt = (history) => history.attempts.push({ boot: 'n2.1', askedAt: 19_000, to: 21_000 });
 const onNode = (history) => { history.isNode = true; };
@@ -174,6 +175,7 @@ const accepted = {
   'a new session after its holder has missed the leave of an ended member':
     [fault('cut', ['n0'], ['n1', 'n2']), leavesOther({ user: 'bob' }), crash, endsAllSessions, returns(false, 'n2.1', 21_000)],
   'a gap that reconnects its client': [reconnects, cut, shortHold, gets(), gap(), isClosed],
+  'a close by a smaller side after half of the hold': [cut, shortHold, fenced, isClosed],
   'a close by a bar that overtakes its leave': [cut, leavesOther(), closedByBar, isClosed],
   'a gap that closes the client whose join has caused it': [reconnects, cut, attempt, gap({ cause: 'unreachable' })],
   'the end of a poll at a paused node': [pause, polls, isClosed],
@@ -337,6 +339,7 @@ const refused = {
     'the end of a moved session that has had its leave':
       [silentSender, leavesOther({ ...at(3000), answer: complete }), moves, isClosed],
     'the end of a session at a gap that should only be told': [cut, shortHold, gap(), isClosed],
+    'a close by a smaller side before half of the hold': [cut, fenced, isClosed],
     'a close by a bar without a fault': [leavesOther({ answer: complete }), closedByBar, isClosed],
     'the end of a poll long after a pause': [pause, longAgo, polls, isClosed],
     'the end of all sessions for an ended member without a removal': [cut, crash, endsAllSessions, isClosed],

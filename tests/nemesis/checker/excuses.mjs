@@ -8,7 +8,7 @@ export const excusesOfRules = {
   uncountedMembers: ['connectionEnded', 'askerEnded', 'cutOff', 'silentMember'],
   ignoredRemovals: ['onItsWay', 'senderDied', 'gap'],
   falseGaps: ['holdEnded', 'overflow', 'strangers', 'blindMove', 'lateMove', 'filteredJoin', 'handover', 'endedHolding'],
-  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval', 'lostRemoval', 'gap', 'barred'],
+  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval', 'lostRemoval', 'gap', 'fenced', 'barred'],
   failedRecoveries: [
     'removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway', 'unknownRemoval', 'lostRemoval',
   ],

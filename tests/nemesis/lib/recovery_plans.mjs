@@ -108,11 +108,12 @@ const rolls = {
   async gap_before_roll(trial) {
     await trial.begin(three, { hold_ms: 3000, ...notifying });
     await trial.round(async () => {
-      const [absent, ...present] = trial.workload.travellers('n2');
+      // These clients are on the larger side, because the smaller one closes its own.
+      const [absent, ...present] = trial.workload.travellers('n0');
       await absent.goAway();
       await trial.disturb('cut', ['n2'], seeds, () => trial.together(seeds).then(() => sleep(3 * trial.history.hold_ms)));
       await told(present);
-      assert.equal(await absent.returnTo(trial.boot('n2')), false, 'a client that was away during the gap has recovered');
+      assert.equal(await absent.returnTo(trial.boot('n0')), false, 'a client that was away during the gap has recovered');
     });
     await trial.round(() => roll(trial, three));
   },
