@@ -31,15 +31,17 @@ export const copiesPlans = {
     const faults = [
       () => Promise.all([trial.start('n4'), trial.stop('n3')]),
       () => trial.disturb('pause', ['n1'], ['n0', 'n2', 'n4'], () => trial.together(['n0', 'n2', 'n4'])),
+      // Of four hosts, two would not take over from the others.
+      () => trial.start('n3').then(() => trial.voting()),
       () => killInTurn(trial, 'n0', 'n4'),
     ];
     for (const fault of faults) await trial.round(() => amidChanges(trial, fault), { idle: true });
   },
 
-  /** No, one or both sides change documents of which n2 has a copy, and documents of which it has none. */
+  /** Without votes, no, one or both sides change documents of which n2 has a copy, and documents of which it has none. */
   async copies_partition(trial) {
     const counts = [[1, 0], [0, 1], [1, 2], [2, 1], [0, 0]];
-    await trial.begin([...seeds, 'n2']);
+    await trial.begin([...seeds, 'n2'], { allSidesServe: true });
     const editors = ['n0', 'n2'].map((slot) => editorOf(trial, slot));
     const change = (key, i) => editors.map(async (editor, side) => {
       for (let left = counts[i % counts.length][side]; left > 0; left--) {

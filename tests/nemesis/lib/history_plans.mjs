@@ -31,7 +31,7 @@ const plans = {
     for (const fault of faults) await trial.round(() => amidPublishes(trial, fault), { idle: true });
   },
 
-  /** Only the metrics say when the next node may die. */
+  /** Only the metrics say when the next node may die. The two survivors lack a majority until the others return. */
   async next_kill(trial, hasRecovery) {
     await trial.begin(allSlots, { quietRooms, hasRecovery });
     const victims = ['n0', 'n3', 'n4'];
@@ -40,8 +40,8 @@ const plans = {
         await trial.kill(slot);
         await trial.restored();
       }
+      await trial.start(...victims);
     }));
-    await trial.round(() => trial.start(...victims));
   },
 
   /** Each room has one publisher, which goes on while the sides merge. Its calls must not make a second branch. */

@@ -183,6 +183,13 @@ export class Trial {
     this.tell('entities restored');
   }
 
+  /** Waits until the hosts of all living slots vote in the cluster with copies. */
+  async voting() {
+    const hostCount = new Set(this.living.map(({ slot }) => this.layout[slot])).size;
+    const voterCounts = async () => Object.values(await this.#entityMetric('cluster_voter_up', 'copied'));
+    await waitFor(async () => (await voterCounts()).every((count) => count === hostCount), 'the votes of all hosts');
+  }
+
   /** Repeats `observe` until `rule` finds no violation. If the time runs out, the last observation stays for the checker. */
   async converge(rule, observe, limit_ms = patience_ms) {
     const end = performance.now() + limit_ms;
@@ -253,9 +260,10 @@ export class Trial {
   }
 
   async #audit(round) {
+    // The entities of an absent host that have no copy are refused until its hold ends.
     await this.converge(staleCopies, async () => {
       round.documents = { memory: await this.documents('memory'), store: await this.documents('store') };
-    });
+    }, this.history.hold_ms + patience_ms);
     round.entitiesAfter = await this.#entityMetric('entities');
     await this.converge(wrongLists, async () => {
       const list = async (_, { inquirer }) =>
@@ -311,8 +319,8 @@ export class Trial {
     const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts } = options;
     // A Node application listens for gaps, and so keeps its clients.
     const reconnectsAtGaps = !this.history.isNode && !options.notifiesOfGaps;
-    const { hookUrl, supervisedSlot } = options;
-    Object.assign(this.history, { hold_ms, hasRecovery, reconnectsAtGaps, hookUrl, supervisedSlot });
+    const { hookUrl, supervisedSlot, allSidesServe } = options;
+    Object.assign(this.history, { hold_ms, hasRecovery, reconnectsAtGaps, hookUrl, supervisedSlot, allSidesServe });
     this.limit(options.limits);
     this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
