@@ -35,7 +35,7 @@ export function* lostChanges(timeline) {
 /** A side with fewer than half of the hosts answers nothing once its lease has ended. After a start or an end, fewer may vote. */
 export function* minorityAnswers(timeline) {
   for (const round of audited(timeline)) {
-    if (timeline.allSidesServe || round.started.length + round.ended.length > 0) return;
+    if (round.started.length + round.ended.length > 0) return;
     const ids = Object.keys(round.documents.copied);
     const partition = cleanPartition(timeline, round, ids);
     if (!partition) continue;

@@ -167,8 +167,8 @@ export function* closedBystanders(timeline) {
         lostRemoval: timeline.hasLostRemoval(timeline.boot(boot), to, to),
         gap: timeline.reconnectsAtGaps &&
           timeline.gaps.some((gap) => gap.boot === boot && Math.abs(to - gap.at) < timeline.grace_ms),
-        // A smaller side closes its clients half a hold after its lease, of which at least 8 s are left when a fault begins.
-        fenced: timeline.outages(to, to).some(({ from }) => from + 8000 + timeline.hold_ms / 2 < to) &&
+        // A smaller side closes its clients half a hold after its lease of 11 s, which may be 6 s old when a fault begins.
+        fenced: timeline.outages(to, to).some(({ from }) => from + 5000 + timeline.hold_ms / 2 < to) &&
           timeline.logged('backend', /cut off from most hosts/, to - timeline.grace_ms, to).some((line) => line.boot === boot),
         // A bar can reach a node through a third one while a fault holds the leave. It then closes the room's member.
         barred: timeline.commandsFor(session).some((command) => timeline.bars(command) && command.sentAt < to &&

@@ -69,7 +69,6 @@ export function environmentOf({ boot, controlFolder }, history, addressOf) {
     GOSSAMER_CLUSTER_SECRET: secret,
     GOSSAMER_CLUSTER_CONTROL_DIR: controlFolder,
     GOSSAMER_CLUSTER_HOLD_TIME: history.hold_ms,
-    ...history.allSidesServe && { GOSSAMER_CLUSTER_ALL_SIDES_SERVE: 'true' },
     GOSSAMER_CLUSTER_JOIN_TIME: 5000 * slowness,
   };
 }

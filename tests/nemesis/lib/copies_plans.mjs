@@ -38,29 +38,18 @@ export const copiesPlans = {
     for (const fault of faults) await trial.round(() => amidChanges(trial, fault), { idle: true });
   },
 
-  /** Without votes, no, one or both sides change documents of which n2 has a copy, and documents of which it has none. */
+  /** The majority changes all documents, also those that n2 has owned, and n2 refuses them. */
   async copies_partition(trial) {
-    const counts = [[1, 0], [0, 1], [1, 2], [2, 1], [0, 0]];
-    await trial.begin([...seeds, 'n2'], { allSidesServe: true });
-    const editors = ['n0', 'n2'].map((slot) => editorOf(trial, slot));
-    const change = (key, i) => editors.map(async (editor, side) => {
-      for (let left = counts[i % counts.length][side]; left > 0; left--) {
-        await waitFor(() => editor.append(key), `an append to ${key}`);
-        await waitFor(() => editor.schedule(key, trial.random.between(0, timerMax_ms)), `a timer of ${key}`);
-      }
-    });
-    // The first timers fire on both sides, which must not count as a change.
-    const setTimers = () => Promise.all(allKeys.map((key) => editors[0].schedule(key, timerMax_ms)));
+    await trial.begin([...seeds, 'n2']);
+    const [editor, loner] = ['n0', 'n2'].map((slot) => editorOf(trial, slot));
+    // These timers are due during the partition, and must fire on only one side.
+    const setTimers = () => Promise.all(allKeys.map((key) => editor.schedule(key, timerMax_ms)));
     await trial.round(() => setTimers().then(() => trial.disturb('cut', ['n2'], seeds, async () => {
       await Promise.all([seeds, ['n2']].map((side) => trial.together(side)));
-      const copies = await Promise.all(allKeys.map((key) => waitFor(() => editors[1].read(key), `a read of ${key}`)));
-      for (const hasCopy of [true, false]) {
-        const keys = allKeys.filter((_, i) => (copies[i].length > 0) === hasCopy);
-        assert.ok(keys.length >= counts.length, `n2 has ${hasCopy ? 'a' : 'no'} copy of only ${keys.length} documents`);
-        await Promise.all(keys.flatMap(change));
-      }
+      await Promise.all(allKeys.map((key) => waitFor(() => editor.append(key), `an append to ${key}`)));
+      assert.deepEqual((await Promise.all(allKeys.map((key) => loner.append(key)))).filter(Boolean), []);
     })), { idle: true });
-    // The merged states must have their copies too.
+    // The changed states must have their copies too.
     await trial.round(() => killInTurn(trial, 'n0'), { idle: true, keepsCopied: true });
   },
 };

@@ -319,8 +319,8 @@ export class Trial {
     const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts } = options;
     // A Node application listens for gaps, and so keeps its clients.
     const reconnectsAtGaps = !this.history.isNode && !options.notifiesOfGaps;
-    const { hookUrl, supervisedSlot, allSidesServe } = options;
-    Object.assign(this.history, { hold_ms, hasRecovery, reconnectsAtGaps, hookUrl, supervisedSlot, allSidesServe });
+    const { hookUrl, supervisedSlot } = options;
+    Object.assign(this.history, { hold_ms, hasRecovery, reconnectsAtGaps, hookUrl, supervisedSlot });
     this.limit(options.limits);
     this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
