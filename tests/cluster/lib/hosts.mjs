@@ -1,7 +1,8 @@
 // A stage whose nodes are on several hosts. A host is a loopback address in the network namespace of the case.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { poll } from '../../clients/lib/poll.mjs';
-import { Fleet, get, patience_ms, seriesIn } from '../../lib/launcher.mjs';
+import { Fleet, get, patience_ms, program as gossamer, seriesIn } from '../../lib/launcher.mjs';
 import { runInNamespaces } from './namespaces.mjs';
 import { Stage, runOnStage, secret } from '../../lib/stage.mjs';
 
@@ -84,6 +85,17 @@ export class Hosts extends Stage {
     const fleet = await Fleet.launch(count, [...place, ...flags], [this.program], { ...secret, ...this.env });
     await this.own(Object.assign(fleet, { host, peers: () => this.living }), { mayEnd: true }).formed();
     return fleet;
+  }
+
+  /** Declares `count` hosts ended, as an operator does when a node or a fleet is left without a majority. */
+  async declareEnded(survivor, count) {
+    const isFleet = survivor instanceof Fleet;
+    const place = isFleet ? [] : [`--dir=${this.folder}`, `--node=${survivor.name}`];
+    const options = { encoding: 'utf8', env: isFleet ? { XDG_RUNTIME_DIR: survivor.folder } : {} };
+    const run = (...args) => execFileSync(gossamer, [...args, ...place], options);
+    let missing;
+    await eventually(() => (missing = JSON.parse(run('members', '--json')).hosts.missing).length === count, 'the missing hosts');
+    run('ended', ...missing, '--yes');
   }
 
   /** Waits until the living nodes are one cluster and report all their copies. */

@@ -13,10 +13,12 @@ const lastTwoDie = (names, envOf) => async (hosts) => {
 };
 
 export const hostDies = lastTwoDie(threeHosts);
-export const zoneDies = lastTwoDie('a b c d', (name) => ({ GOSSAMER_CLUSTER_ZONE: name < 'c' ? 'east' : 'west' }));
+/** There are three groups, so that the survivors have a majority. */
+const groupOf = { a: 'first', b: 'first', c: 'second', d: 'third', e: 'third' };
+export const zoneDies = lastTwoDie('a b c d e', (name) => ({ GOSSAMER_CLUSTER_ZONE: groupOf[name] }));
 /** Each node has its own address, as a pod has. All are in one zone. */
-export const namedHostDies = lastTwoDie('a b c d', (name) =>
-  ({ GOSSAMER_CLUSTER_ZONE: 'east', GOSSAMER_CLUSTER_MACHINE: name < 'c' ? 'first' : 'second' }));
+export const namedHostDies = lastTwoDie('a b c d e', (name) =>
+  ({ GOSSAMER_CLUSTER_ZONE: 'east', GOSSAMER_CLUSTER_MACHINE: groupOf[name] }));
 
 /** The only member on a second host lacks the service, so it can take no copies. */
 export async function confined(hosts) {
@@ -26,7 +28,7 @@ export async function confined(hosts) {
   await ledger.fill(holders[0]);
   assert.equal(await total(holders, gauge), 0, 'a cluster on one host has confined shards');
   hosts.program = program;
-  await hosts.add('b1', variables({ history_rooms: '' }));
+  await hosts.add('c1', variables({ history_rooms: '' }));
   await totalReaches(holders, gauge, shard_count);
   hosts.program = hosts.kind.program;
   const remote = await hosts.add('b2');

@@ -99,7 +99,8 @@ export async function lastCopy(hosts) {
   await seeDown([a, b], [c]);
   await ledger.fill(a);
   await a.stop();
-  await ledger.check(b);
+  // One of three hosts serves no entities, so only the count of its stop shows that it has them.
+  if (hosts.kind.metrics === 'history') await ledger.check(b);
   await b.end();
   assert.deepEqual([a, b].map((node) => hasReportedLoss(hosts, node)), [false, true]);
   const [line, count] = lossLine.exec(b.output);
@@ -117,6 +118,7 @@ export async function stopsBesidePause(hosts) {
   await Promise.all([a.end(), b.end()]);
   const reported = [a, b].filter((node) => hasReportedLoss(hosts, node)).map((node) => Number(lossLine.exec(node.output)[1]));
   c.signal('SIGCONT');
+  await hosts.declareEnded(c, 2);
   const emptied = await emptiedAt(c, ledger);
   const figures = `${emptied.length} of ${ledger.keys.length} keys are empty, and the stops have reported [${reported}]`;
   assert.ok(emptied.length > 0 && reported.reduce((sum, count) => sum + count, 0) >= emptied.length, figures);
@@ -176,7 +178,10 @@ export async function killWhenReady(hosts) {
   }
   await hosts.kill([nodes.at(-1)]);
   hosts.network.removeLimits();
-  return `the starts took ${starts.join(' and ')}; ${await hosts.checkWhole(ledger)}`;
+  const summary = await hosts.checkWhole(ledger);
+  // Without the third host, the node that stops last would lack a majority, and report a loss.
+  await (await hosts.restart(nodes.at(-1))).ready();
+  return `the starts took ${starts.join(' and ')}; ${summary}`;
 }
 
 /** Starts node b with data that takes 20 s to reach host a, or longer in a slow build. */
@@ -196,6 +201,7 @@ export async function slowStart(hosts) {
   const took = secondsSince(began);
   await hosts.kill([source]);
   assert.doesNotMatch(fleet.output, /starts although/);
+  await hosts.declareEnded(fleet, 1);
   return `the start took ${took}; ${await ledger.check(fleet)}`;
 }
 
