@@ -159,7 +159,9 @@ describe('drains', { concurrency }, () => {
     ['a shortened retirement', draining.affinity, (worker) => retire(worker).then(() => retire(worker, { drainMs: 0 }))],
   ]) {
     it(`${name} ends a game with one warning`, alone({ ...retiring, affinity }, async (arena, leaver, stayer) => {
-      await arena.guest(stayer, leaver);
+      const { id } = (await arena.guest(stayer, leaver)).socket;
+      // The signal would otherwise cut the connection handler, which adds this listener last.
+      await waitFor(() => leaver.run(({ io }, id) => io.sockets.sockets.get(id).listenerCount('late'), id), 'the handler');
       await release(leaver, await keyAt(leaver));
       await end(leaver);
       assert.equal(await arena.exitOf(leaver), 'SIGTERM');
